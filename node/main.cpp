@@ -43,6 +43,7 @@ Exit run_command(const Arguments& arguments, Report& report) {
   if (arguments.command == "join") return run_join(arguments, report);
   if (arguments.command == "filter") return run_filter(arguments, report);
   if (arguments.command == "config") return run_config(arguments, report);
+  if (arguments.backup.list || arguments.backup.verify) return run_backup_inspection(arguments, report);
   const auto config = Config::load(arguments.sources);
   if (!config) return report.error(config.error());
   for (const auto& [name, command] : commands) {

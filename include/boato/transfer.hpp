@@ -24,7 +24,8 @@ struct Transfer {
 // exists and is neither empty nor an earlier export), timeout.
 [[nodiscard]] Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file,
                                             Duration within);
-// The same, but without a quorum it writes what the reachable replicas keep.
+// The same, but without a quorum it writes what the reachable replicas keep. A file that may lack events
+// replaces no earlier one, with either function: ".incomplete" is then added to its name.
 [[nodiscard]] Result<Transfer> rescue_topic(Peer& peer, std::string_view topic, const std::string& file,
                                             Duration within);
 

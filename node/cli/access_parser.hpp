@@ -46,7 +46,12 @@ inline void add_setup_options(CLI::App& init, CLI::App& invite, CLI::App& join, 
     app->add_flag("--system", setup.system, "set up the package's service, in /etc/boato and /var/lib/boato")
         ->excludes(run);
   }
-  invite.add_option("NAME", setup.names, "the names of the new hosts")->required();
+  invite.add_option("NAME", setup.names, "the names of the new hosts");
+  CLI::Option* list =
+      invite.add_flag("--list", setup.list, "list the unused invitations instead")->excludes("NAME");
+  CLI::Option* withdraw =
+      invite.add_flag("--withdraw", setup.withdraw, "deny the unused invitations with these names or ids")
+          ->excludes(list);
   add_rights(invite, arguments.access);
   add_authority_key(invite, arguments.access);
   invite.add_option("--seed", setup.seeds, "address to join through (default: this host and its seeds)")
@@ -54,6 +59,8 @@ inline void add_setup_options(CLI::App& init, CLI::App& invite, CLI::App& join, 
       ->allow_extra_args(false);
   invite.add_flag("--print", setup.print,
                   "print each invitation as a line, instead of writing NAME.invitation");
+  for (const char* other : {"--print", "--seed", "--expires", "--publish", "--subscribe", "--administer"})
+    invite.get_option(other)->excludes(list)->excludes(withdraw);
 }
 
 // `add_common` adds the options of the actions that need a peer.

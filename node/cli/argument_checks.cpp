@@ -160,6 +160,7 @@ Result<void> ArgumentParser::finish_sub() {
 }
 
 Result<void> make_absolute(std::string& path) {
+  if (path == "-") return {};
   std::error_code error;
   path = std::filesystem::absolute(path, error);
   if (error) return Error{Errc::bad_config, "the path is empty, or the working folder no longer exists"};
@@ -173,8 +174,15 @@ Result<void> ArgumentParser::finish_topic() {
     if (!within) return Error{Errc::bad_config, "-W needs a duration with a unit, such as 10m"};
     args_.topic.within = bounded(*within);
   }
-  if (args_.topic.action == "export" || args_.topic.action == "import")
+  if (args_.topic.action == "export" || args_.topic.action == "import") {
     if (auto valid = make_absolute(args_.topic.file); !valid) return valid;
+    args_.transfer = {{"do", "transfer"},
+                      {"action", args_.topic.action},
+                      {"topic", args_.topic.name},
+                      {"file", args_.topic.file},
+                      {"within_us", args_.topic.within.count()}};
+    if (args_.topic.from_minority) args_.transfer["from_minority"] = true;
+  }
   if (args_.topic.action == "forget" && args_.topic.cursor.empty())
     return Error{Errc::bad_config, "CURSOR is empty: give the name of a durable subscription"};
   if (args_.topic.action == "update" && replicas_.empty() && retain_.empty() && !place_)
@@ -249,6 +257,9 @@ std::optional<Exit> ArgumentParser::finish() {
   if (args_.command == "backup" || args_.command == "restore") {
     checked = make_absolute(args_.topic.file);
     args_.transfer = {{"do", "transfer"}, {"action", args_.command}, {"file", args_.topic.file}};
+    if (!args_.backup.topics.empty()) args_.transfer["topics"] = args_.backup.topics;
+    if (!args_.backup.queues.empty()) args_.transfer["queues"] = args_.backup.queues;
+    if (args_.backup.place) args_.transfer["place"] = *args_.backup.place;
   }
   if (args_.command == "nodes" && !is_text(args_.nodes.name))
     checked = Error{Errc::bad_config, "NAME is not UTF-8"};

@@ -3,6 +3,7 @@
 
 #include "node/cli/access_parser.hpp"
 #include "node/cli/argument_parser.hpp"
+#include "node/cli/backup_parser.hpp"
 #include "node/cli/command_list.hpp"
 #include "node/cli/completion.hpp"
 #include "node/cli/key_value_options.hpp"
@@ -90,10 +91,10 @@ ArgumentParser::ArgumentParser() {
   add_messaging();
   add_looking();
   add_nodes();
-  for (CLI::App* app : {command("backup"), command("restore")}) {
-    app->add_option("DIR", args_.topic.file, "the folder of the backup")->required();
-    join_option(app);
-  }
+  CLI::App* backup = command("backup");
+  CLI::App* restore = command("restore");
+  add_backup_options(*backup, *restore, args_);
+  for (CLI::App* app : {backup, restore}) join_option(app);
   add_tools();
   // The commands have taken the default layout. The list of commands needs a narrower one to fit 80 columns.
   app_.formatter(std::make_shared<CLI::Formatter>());
@@ -235,11 +236,11 @@ void ArgumentParser::add_topic() {
   add("rm", "remove a topic from all peers")->add_option("NAME", args_.topic.name, "the topic")->required();
   CLI::App* out = add("export", "write a topic's stored events and their signatures to a file");
   out->add_option("NAME", args_.topic.name, "the topic; its durability must be disk")->required();
-  out->add_option("FILE", args_.topic.file, "the file")->required();
+  out->add_option("FILE", args_.topic.file, "the file; '-' is stdout")->required();
   out->add_flag("--from-minority", args_.topic.from_minority,
                 "export without a quorum; acknowledged events may be missing");
   CLI::App* in = add("import", "verify an exported file and publish its events, in this or another overlay");
-  in->add_option("FILE", args_.topic.file, "the file")->required();
+  in->add_option("FILE", args_.topic.file, "the file; '-' is stdin")->required();
   in->add_option("NAME", args_.topic.name, "the target topic (default: the exported topic's name)");
   for (CLI::App* transfer : {out, in})
     transfer->add_option("-W,--within", topic_within_, "timeout (default 1h)")->type_name("TIME");

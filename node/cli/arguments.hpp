@@ -136,7 +136,13 @@ struct AccessArguments {
 struct SetupArguments {
   std::vector<std::string> names{}, listen{}, seeds{};
   std::string invitation{}, data_dir{};
-  bool run = false, system = false, print = false;
+  bool run = false, system = false, print = false, list = false, withdraw = false;
+};
+
+struct BackupArguments {
+  std::vector<std::string> topics{}, queues{};
+  std::optional<std::string> place{};
+  bool list = false, verify = false;
 };
 
 struct TopArguments {
@@ -190,7 +196,8 @@ struct Arguments {
   RequestArguments request{};
   LookArguments look{};
   NodesArguments nodes{};
-  Json transfer{};  // the request of backup and restore, and of queue export, import, peek and move
+  BackupArguments backup{};
+  Json transfer{};  // the request of backup, restore, export and import, and of queue peek and move
   TopoArguments topo{};
   TraceArguments trace{};
   KeyArguments key{};

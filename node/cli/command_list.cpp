@@ -106,12 +106,17 @@ constexpr CommandText texts[] = {
      "  boato nodes check db1 && ssh db1 reboot   only if every topic keeps its quorum\n"
      "  boato nodes forget db2                    db2 is gone for good"},
     {"backup", "write the overlay's stored data into a folder",
-     "  boato backup /srv/backup\n\n"
+     "  boato backup /srv/backup\n"
+     "  boato backup - | zstd > overlay.zst\n"
+     "  boato backup --list /srv/backup      verify it and list its contents, without a node\n\n"
      "It writes the declarations, events, cursors, queues, groups, access rules and gateway state.\n"
      "The overlay keeps running. An earlier backup in the folder is replaced when the new one is complete.\n"
      "Exit codes: 3 a topic has no quorum, 8 the backup lacks events that no replica could supply."},
     {"restore", "load a backup into a new overlay",
-     "  boato restore /srv/backup\n\n"
+     "  boato restore /srv/backup\n"
+     "  zstdcat overlay.zst | boato restore -\n"
+     "  boato restore /srv/backup --topic 'orders/#' --queue jobs\n\n"
+     "The same command continues an interrupted restore.\n"
      "Start the storage nodes first, and the applications and gateways afterwards.\n"
      "Exit code 4: a topic or queue of the backup is in use here, and nothing was changed."},
     {"set", "change the attributes of a running node",
@@ -157,9 +162,10 @@ constexpr CommandText texts[] = {
     {"invite", "write the secret with which a new host joins",
      "  boato invite db2 db3                 writes db2.invitation and db3.invitation, with all rights\n"
      "  boato invite edge-7 --publish 'sensors/7/#' --subscribe commands/7 --expires 90d\n"
-     "  boato invite db4 --print | ssh db4 sudo boato join --system -\n\n"
+     "  boato invite db4 --print | ssh db4 sudo boato join --system -\n"
+     "  boato invite --list                  the invitations that no host has used\n\n"
      "An invitation holds the network key, a new identity and its grant. Only a host that may subscribe\n"
-     "to '#' stores topics. If one is lost, run 'boato access deny ID' and rotate the network key."},
+     "to '#' stores topics. If one is lost, use --withdraw and rotate the network key."},
     {"join", "set up this host from an invitation",
      "  boato join db2.invitation --run\n"
      "  sudo boato join db2.invitation --system && sudo systemctl enable --now boato\n\n"

@@ -1,19 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-// `boato access`: denials and grants. The authority's key never leaves this process.
+// `boato access`, and `boato invite` with --list or --withdraw. The authority's key never leaves this
+// process.
 #include <boato/access.hpp>
 
 #include "node/cli/ask.hpp"
 #include "node/cli/grant_arguments.hpp"
+#include "node/cli/invitation_list.hpp"
 #include "node/commands/commands.hpp"
+#include "node/format/rule_json.hpp"
+#include "node/host/api/identities.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/config/key_print.hpp"
-#include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
 #include <unistd.h>
 
 #include <csignal>
+#include <set>
 
 namespace boato {
 namespace {
@@ -93,17 +97,6 @@ Result<Json> renew_grants(Client& client, const AccessArguments& access, WallTim
   return ask_access(client);
 }
 
-std::string grant_words(const Json& rule) {
-  if (!rule.contains("expires_us")) return {};
-  const WallTime expires{Duration{rule.value("expires_us", std::int64_t{0})}};
-  std::string words;
-  for (const char* right : {"publish", "subscribe", "administer"})
-    if (const auto patterns = rule.value(right, std::vector<std::string>{}); !patterns.empty())
-      words += std::string{right} + ' ' + printable(join_texts(patterns, " ")) + "; ";
-  return (words.empty() ? "nothing; " : words) + (expires <= access_time_now() ? "expired " : "until ") +
-         to_text(WallTime{std::chrono::floor<std::chrono::seconds>(expires)});
-}
-
 // `boato access ls` leaves out the peers that were allowed again.
 void print_rules(const Json& state, bool listing, Report& report) {
   std::vector<std::vector<std::string>> rows{{"PEER", "NAME", "RULE", ""}};
@@ -122,7 +115,68 @@ void print_rules(const Json& state, bool listing, Report& report) {
   if (rows.size() > 1) report.out.write(table(rows));
 }
 
+// A host brings its grant into the overlay when it first links.
+Result<std::vector<IssuedInvitation>> unused_invitations(Client& client, const std::string& key_file) {
+  auto issued = read_invitations(key_file);
+  const auto state = issued ? ask_access(client) : issued.error();
+  if (!state) return state.error();
+  std::set<std::string> ruled;
+  for (const Json& rule : state->value("rules", Json::array()))
+    if (rule.value("rule", "") != "allow") ruled.insert(rule.value("peer", ""));
+  std::erase_if(*issued, [&](const IssuedInvitation& one) {
+    return ruled.contains(to_text(one.grant.peer)) ||
+           to_text(one.grant.issuer) != state->value("authority", "");
+  });
+  return issued;
+}
+
+void print_invitations(const std::vector<IssuedInvitation>& invitations, Report& report) {
+  std::vector<std::vector<std::string>> rows{{"NAME", "PEER", "GRANT"}};
+  for (const auto& [name, grant] : invitations) {
+    const Json item = rule_json(grant, name);
+    if (report.json()) report.out.line(to_line(item));
+    rows.push_back({printable(name), to_text(grant.peer), grant_words(item)});
+  }
+  if (!report.json()) report.out.write(table(rows));
+}
+
+Result<PeerId> invitation_named(const std::vector<IssuedInvitation>& unused, const std::string& name) {
+  Identities fitting;
+  for (const IssuedInvitation& one : unused)
+    if (one.name == name || to_text(one.grant.peer) == name)
+      fitting[one.grant.peer] = "invited " + to_text(one.grant.issued);
+  if (fitting.size() > 1) return ambiguous_name(name, fitting);
+  if (fitting.empty())
+    return Error{Errc::no_such, "there is no unused invitation for '" + printable(name) +
+                                    "': 'boato access deny' shuts out a host that has joined"};
+  return fitting.begin()->first;
+}
+
 }  // namespace
+
+Exit run_invitations(const Arguments& arguments, const Config& config, Report& report) {
+  AccessArguments access{.key_file = authority_key_of(arguments.access, config)};
+  Signals signals{SIGINT, SIGTERM};
+  const auto client = Client::open(config, false, signals);
+  const auto unused = client ? unused_invitations(**client, access.key_file) : client.error();
+  if (!unused) return report.error(unused.error());
+  if (arguments.setup.list) print_invitations(*unused, report);
+  std::set<PeerId> withdrawn;
+  for (const std::string& name : arguments.setup.names) {
+    const auto id = invitation_named(*unused, name);
+    if (!id) return report.error(id.error());
+    withdrawn.insert(*id);
+  }
+  for (const PeerId& id : withdrawn) {
+    access.peer = to_text(id);
+    const auto state = sign_and_apply(**client, access, {id, AccessRule::Kind::deny});
+    if (!state) return report.error(state.error());
+    print_rules(*state, false, report);
+  }
+  if (!withdrawn.empty())
+    report.say("an invitation holds the network key: rotate that if a stranger may have it");
+  return (*client)->leave(report);
+}
 
 Exit run_access(const Arguments& arguments, const Config& config, Report& report) {
   AccessArguments access = arguments.access;
@@ -140,9 +194,6 @@ Exit run_access(const Arguments& arguments, const Config& config, Report& report
   const auto opened = Client::open(config, arguments.join_given, signals);
   if (!opened) return report.error(opened.error());
   Client& client = **opened;
-  // The rules reach a guest just after it has joined.
-  if (client.is_guest())
-    static_cast<void>(client.wait(std::chrono::steady_clock::now() + std::chrono::milliseconds{300}));
   const bool listing = access.action == "ls";
   const auto state = listing                    ? ask_access(client)
                      : access.action == "renew" ? renew_grants(client, access, rule->grant.expires)

@@ -21,6 +21,7 @@ Exit run_reply(const Arguments& arguments, const Config& config, Report& report)
 Exit run_status(const Arguments& arguments, const Config& config, Report& report);
 Exit run_set(const Arguments& arguments, const Config& config, Report& report);
 Exit run_transfer(const Arguments& arguments, const Config& config, Report& report);
+Exit run_backup_inspection(const Arguments& arguments, Report& report);
 Exit run_nodes(const Arguments& arguments, const Config& config, Report& report);
 Exit run_leave(const Arguments& arguments, const Config& config, Report& report);
 Exit run_peers(const Arguments& arguments, const Config& config, Report& report);
@@ -34,6 +35,7 @@ Exit run_filter(const Arguments& arguments, Report& report);
 Exit run_doctor(const Arguments& arguments, const Config& config, Report& report);
 Exit run_init(const Arguments& arguments, Report& report);
 Exit run_invite(const Arguments& arguments, const Config& config, Report& report);
+Exit run_invitations(const Arguments& arguments, const Config& config, Report& report);
 Exit run_join(const Arguments& arguments, Report& report);
 Exit run_key(const Arguments& arguments, Report& report);
 Exit run_config(const Arguments& arguments,

@@ -4,7 +4,9 @@
 
 #include "node/cli/grant_arguments.hpp"
 #include "node/cli/host_setup.hpp"
+#include "node/cli/invitation_list.hpp"
 #include "node/commands/commands.hpp"
+#include "node/host/api/identities.hpp"
 #include "node/host/base/addresses.hpp"
 #include "node/host/base/durable_files.hpp"
 #include "node/host/config/identity_file.hpp"
@@ -164,6 +166,9 @@ Exit run_init(const Arguments& arguments, Report& report) {
 }
 
 Exit run_invite(const Arguments& arguments, const Config& config, Report& report) {
+  if (arguments.setup.names.empty() && !arguments.setup.list)
+    return report.error(Error{Errc::bad_config, "NAME is required"});
+  if (arguments.setup.list || arguments.setup.withdraw) return run_invitations(arguments, config, report);
   const std::string key_file = authority_key_of(arguments.access, config);
   auto invitation = common_invitation(arguments, config, key_file);
   if (!invitation) return report.error(invitation.error());
@@ -180,6 +185,8 @@ Exit run_invite(const Arguments& arguments, const Config& config, Report& report
     auto done = admit_host(*invitation, arguments.access, key_file);
     if (done) done = hand_out_invitation(*invitation, arguments.setup.print, report);
     if (!done) return report.error(done.error());
+    if (const auto recorded = record_invitation(key_file, *invitation); !recorded)
+      report.say("warning: 'boato invite --list' will not show it: " + recorded.error().detail);
   }
   const AccessArguments& rights = arguments.access;
   if (rights.publish.empty() && rights.subscribe.empty() && rights.administer.empty())
@@ -197,6 +204,10 @@ Exit run_join(const Arguments& arguments, Report& report) {
   if (!text) return report.error(text.error());
   const auto invitation = parse_invitation(*text);
   if (!invitation) return report.error(invitation.error());
+  if (const auto rule = read_signed_rule(invitation->grant);
+      rule && rule->grant.expires <= std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now()))
+    return report.error(Error{Errc::not_allowed, "the invitation expired at " + to_text(rule->grant.expires) +
+                                                     ": get a new one with 'boato invite'"});
   const auto setup = HostSetup::plan(arguments);
   if (!setup) return report.error(setup.error());
   if (const auto written = setup->write(*invitation); !written) return report.error(written.error());

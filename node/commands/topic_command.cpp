@@ -129,14 +129,6 @@ void print_recovery(const Json& item, Report& report) {
   report.out.line(item.value("risk", ""));
 }
 
-void print_transfer(const Json& item, Report& report) {
-  std::string text = count(item, "events") + " events";
-  if (item.value("missing", std::uint64_t{0}) > 0) text += ", " + count(item, "missing") + " are missing";
-  if (item.value("duplicate", std::uint64_t{0}) > 0)
-    text += ", " + count(item, "duplicate") + " were already present";
-  report.say(text);
-}
-
 Json topic_request(const TopicArguments& topic) {
   const std::string& action = topic.action;
   if (action == "ls") return Json{{"do", "topics"}};
@@ -149,12 +141,6 @@ Json topic_request(const TopicArguments& topic) {
   if (topic.partitions) request["partitions"] = *topic.partitions;
   if (action == "recover")
     request.update(Json{{"recover", true}, {"from", topic.survivor}, {"force", topic.force}});
-  if (action == "export" || action == "import") {
-    request["file"] = topic.file;
-    request["import"] = action == "import";
-    if (topic.from_minority) request["from_minority"] = true;
-    request["within_us"] = static_cast<std::uint64_t>(topic.within.count());
-  }
   return request;
 }
 
@@ -241,13 +227,12 @@ void print_one(const Json& item, Report& report) {
 }  // namespace
 
 Exit run_topic(const Arguments& arguments, const Config& config, Report& report) {
+  if (!arguments.transfer.is_null()) return run_transfer(arguments, config, report);
   const std::string& action = arguments.topic.action;
   const Json request = topic_request(arguments.topic);
-  const bool transfers = action == "export" || action == "import";
   const bool declares = action == "create" || action == "update";
   const bool looks = action == "ls" || action == "info";
-  const bool finds =
-      looks || action == "rm" || action == "update" || action == "recover" || action == "export";
+  const bool finds = looks || action == "rm" || action == "update" || action == "recover";
   const auto known_by = std::chrono::steady_clock::now() + std::chrono::seconds{1};
   const auto answers = [](const Json& store) { return store.value("answered", false); };
   const auto enough = [&](const Result<std::vector<Json>>& items) {
@@ -257,16 +242,14 @@ Exit run_topic(const Arguments& arguments, const Config& config, Report& report)
            (!items->empty() && (action != "info" ||
                                 std::ranges::all_of(items->front().value("stores", Json::array()), answers)));
   };
-  const Asked asked = ask_once(
-      arguments, config, report, request,
-      transfers || arguments.topic.partitions ? arguments.topic.within + answer_within : answer_within,
-      finds ? std::function<bool(const Result<std::vector<Json>>&)>{enough} : nullptr,
-      std::chrono::seconds{action == "info" ? 3 : 1});
+  const Asked asked =
+      ask_once(arguments, config, report, request,
+               arguments.topic.partitions ? arguments.topic.within + answer_within : answer_within,
+               finds ? std::function<bool(const Result<std::vector<Json>>&)>{enough} : nullptr,
+               std::chrono::seconds{action == "info" ? 3 : 1});
   if (asked.failed) return *asked.failed;
   const Json item = asked.items.empty() ? Json::object() : asked.items.front();
   if (declares) warn_of_unused_fields(arguments.topic.contract, item, report);
-  if (item.value("minority", false))
-    report.say("warning: no quorum of replicas is reachable, so the file may lack acknowledged events");
   if (report.json()) {
     for (const Json& each : asked.items) report.out.line(to_line(each));
   } else if (action == "ls") {
@@ -279,8 +262,6 @@ Exit run_topic(const Arguments& arguments, const Config& config, Report& report)
     print_created(item, report);
   } else if (action == "recover") {
     print_recovery(item, report);
-  } else if (transfers) {
-    print_transfer(item, report);
   }
   report.out.flush();
   if (action == "recover" && !arguments.topic.force)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The problems of topics, queues and consumer groups.
 #include "node/health/rules.hpp"
+#include "node/util/restore_topic.hpp"
 
 #include <algorithm>
 
@@ -204,6 +205,13 @@ void add_incident(const Overlay& overlay, const report::Incident& incident, std:
 void find_topic_problems(const Overlay& overlay, std::vector<Problem>& out) {
   for (const auto& [name, topic] : overlay.topics) {
     if (topic.replicas.empty() || (!topic.contract.domain.empty() && topic.contract.domain != name)) continue;
+    if (name == restore_topic)
+      out.push_back({.kind = "restore_unfinished",
+                     .title = "Restore unfinished",
+                     .critical = true,
+                     .subjects = {topic_subject(overlay, name)},
+                     .cause = "It still runs or was interrupted, so topics and queues lack data.",
+                     .remedy = "If it has stopped, repeat 'boato restore' with the same arguments."});
     check_replicas(overlay, name, topic, out);
     check_lag(overlay, topic_subject(overlay, name), topic, out);
   }

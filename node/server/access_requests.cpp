@@ -3,6 +3,8 @@
 
 #include <boato/access.hpp>
 
+#include "node/format/rule_json.hpp"
+#include "node/host/api/catalog_wait.hpp"
 #include "node/server/publish_request.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/util/units.hpp"
@@ -12,21 +14,6 @@
 namespace boato {
 namespace {
 
-Json rule_json(Hub& hub, const AccessRule& rule) {
-  Json item{{"t", "rule"},
-            {"peer", to_text(rule.peer)},
-            {"name", hub.names().name_of(rule.peer)},
-            {"rule", to_string(rule.kind)},
-            {"issuer", to_text(rule.issuer)},
-            {"issued_us", rule.issued.time_since_epoch().count()}};
-  if (rule.kind != AccessRule::Kind::grant) return item;
-  item["publish"] = rule.grant.publish;
-  item["subscribe"] = rule.grant.subscribe;
-  item["administer"] = rule.grant.administer;
-  item["expires_us"] = rule.grant.expires.time_since_epoch().count();
-  return item;
-}
-
 // With `about`, only that peer's rules.
 Json access_json(Hub& hub, const std::optional<PeerId>& about) {
   const AccessState state = access_state(hub.peer());
@@ -34,21 +21,24 @@ Json access_json(Hub& hub, const std::optional<PeerId>& about) {
   if (state.authority) item["authority"] = to_text(*state.authority);
   if (about) item["peer"] = to_text(*about);
   for (const AccessRule& rule : state.rules)
-    if (!about || rule.peer == about) item["rules"].push_back(rule_json(hub, rule));
+    if (!about || rule.peer == about)
+      item["rules"].push_back(rule_json(rule, hub.names().name_of(rule.peer)));
   return item;
 }
 
 }  // namespace
 
 Result<Json> administer_access(Hub& hub, const Json& request) {
-  if (request.contains("rule_b64")) {
+  if (!request.contains("rule_b64")) {
+    if (const auto known = await_catalog(hub.peer()); !known) return known.error();
+  } else {
     const auto rule = bytes_in(request, "rule");
     if (!rule) return rule.error();
     if (const auto applied = apply_rule(hub.peer(), *rule); !applied) return applied.error();
   }
   for (const std::string_view field : {"deny", "allow", "find"}) {
     if (!request.contains(field)) continue;
-    const auto peer = hub.names().resolve(text_in(request, std::string{field}.c_str()));
+    const auto peer = hub.names().resolve(text_in(request, std::string{field}.c_str()), true);
     if (!peer) return peer.error();
     if (field != "find")
       if (const auto ruled = (field == "deny" ? deny_peer : allow_peer)(hub.peer(), *peer); !ruled)

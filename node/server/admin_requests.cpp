@@ -5,6 +5,7 @@
 #include <boato/transfer.hpp>
 
 #include "node/format/item_json.hpp"
+#include "node/format/transfer_json.hpp"
 #include "node/server/declaration.hpp"
 #include "node/server/partitions.hpp"
 #include "node/server/request_fields.hpp"
@@ -70,8 +71,11 @@ Result<Json> update_request(Hub& hub, const std::string& name, const Json& reque
 Result<Json> recover_request(Hub& hub, const std::string& name, const Json& request) {
   const std::string from = text_in(request, "from");
   auto plan = plan_recovery(hub.peer(), name, from);
-  if (!plan && plan.error().code == Errc::bad_name)
-    if (const auto named = hub.names().resolve(from)) plan = plan_recovery(hub.peer(), name, to_text(*named));
+  if (!plan && plan.error().code == Errc::bad_name) {
+    const auto named = hub.names().resolve(from);
+    if (named) plan = plan_recovery(hub.peer(), name, to_text(*named));
+    if (!named && named.error().code == Errc::bad_name) return named.error();
+  }
   if (!plan) return plan.error();
   const bool force = flag_in(request, "force");
   if (force)
@@ -92,12 +96,7 @@ Result<Json> transfer_request(Hub& hub, const std::string& name, const Json& req
   const auto done = flag_in(request, "import") ? import_topic(hub.peer(), file, name, timeout_in(request))
                                                : write(hub.peer(), name, file, timeout_in(request));
   if (!done) return done.error();
-  return Json{{"t", "transfer"},
-              {"topic", name},
-              {"events", done->events},
-              {"missing", done->missing},
-              {"duplicate", done->duplicate},
-              {"minority", done->minority}};
+  return transfer_json(name, *done);
 }
 
 Result<Json> without_item(const Result<void>& result) {

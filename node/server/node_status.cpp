@@ -63,6 +63,7 @@ Result<EventTree> event_tree_of(Hub& hub, const std::string& topic, const std::s
   auto tree = hub.peer().event_tree(topic, publisher, within);
   if (tree || publisher.empty()) return tree;
   const auto named = hub.names().resolve(publisher);
+  if (!named && named.error().code == Errc::bad_name) return named.error();
   return named ? hub.peer().event_tree(topic, to_text(*named), within) : tree;
 }
 

@@ -3,6 +3,7 @@
 
 #include <boato/nodes.hpp>
 
+#include "node/host/api/identities.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/server/request_fields.hpp"
 #include "node/util/printable.hpp"
@@ -64,8 +65,8 @@ std::vector<PeerId> PeerNames::fitting(const std::string& text, Clock::time_poin
   return ids;
 }
 
-// A peer that answers goes before one that had the name earlier.
-Result<PeerId> PeerNames::resolve(const std::string& text) {
+// A peer that answers goes before an earlier one of its name only if that has lost its key.
+Result<PeerId> PeerNames::resolve(const std::string& text, bool for_access) {
   if (PeerId id; from_text(text, id)) return id;
   const auto surveyed = [this] {
     const std::lock_guard lock{mutex_};
@@ -77,19 +78,31 @@ Result<PeerId> PeerNames::resolve(const std::string& text) {
     static_cast<void>(survey(std::chrono::seconds{1}));
     ids = fitting(text, surveyed());
   }
-  if (ids.empty()) {
+  Identities found = nodes_fitting(peer_, text, for_access);
+  for (const PeerId& id : ids) found.try_emplace(id, "up");
+  // An embedded peer is in no register, but its grant outlives it.
+  if (const std::vector<PeerId> earlier = fitting(text, {}); for_access && earlier.size() > ids.size()) {
+    Identities granted;
+    const AccessState access = access_state(peer_);
+    for (const AccessRule& rule : access.rules)
+      if (rule.kind == AccessRule::Kind::grant && std::ranges::count(earlier, rule.peer) > 0)
+        granted[rule.peer] = "down";
+    for (const AccessRule& rule : access.rules)
+      if (rule.kind == AccessRule::Kind::deny) granted.erase(rule.peer);
+    found.merge(granted);
+  }
+  if (found.empty()) {
     if (const auto nodes = list_nodes(peer_, Duration{0}))
       for (const NodeInfo& node : *nodes)
         if (node.state == NodeInfo::State::down) learn(node.id, node.name, {});
-    ids = fitting(text, {});
+    for (const PeerId& id : fitting(text, {})) found[id] = "down";
   }
-  if (ids.size() == 1) return ids.front();
-  if (ids.empty())
+  if (found.size() == 1) return found.begin()->first;
+  if (found.empty())
     return Error{Errc::no_such,
                  "no known peer has the name '" + printable(text) +
                      "', or an id that begins with it (at least 8 characters): give the whole id"};
-  return Error{Errc::bad_name,
-               "several peers fit '" + printable(text) + "': give the id, which 'boato topo show' lists"};
+  return ambiguous_name(text, found);
 }
 
 }  // namespace boato

@@ -26,8 +26,9 @@ class PeerNames {
   // If the item has a peer id under `id_key`, it gets that peer's name under `name_key`.
   void add_name(Json& item, const char* id_key, const char* name_key);
   // Reads an id, a name, or at least 8 first characters of an id. It may survey the overlay for a second.
+  // A node that is down fits too; nodes_fitting() explains `for_access`.
   // Errors: no_such, bad_name (several peers fit).
-  [[nodiscard]] Result<PeerId> resolve(const std::string& text);
+  [[nodiscard]] Result<PeerId> resolve(const std::string& text, bool for_access = false);
 
  private:
   using Clock = std::chrono::steady_clock;

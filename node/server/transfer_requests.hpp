@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // The request `transfer` of the control socket. A client runs one at a time, and ends it by disconnecting.
-//
-// action           fields               answers
-// backup, restore  file (a folder)      `progress` items, then one `totals`
-// export, import   file, queue          the same
-// peek             queue, count         one `event` for each message
-// move             queue, to, count     one `totals`
+// docs/control.md lists its actions.
 #pragma once
 
 #include <boato/peer.hpp>
 
+#include "node/server/passed_files.hpp"
 #include "node/server/send_answer.hpp"
 
 #include <atomic>
@@ -22,13 +18,16 @@ class TransferRequests {
   TransferRequests(Peer& peer, SendAnswer send) : peer_{peer}, send_{std::move(send)} {}
 
   void on_request(std::int64_t id, const Json& request);
+  [[nodiscard]] PassedFiles& passed_files() { return passed_; }
 
  private:
   // Returns the last item.
-  [[nodiscard]] Result<Json> run(std::int64_t id, const Json& request, const std::stop_token& stop);
+  [[nodiscard]] Result<Json> run(std::int64_t id, const Json& request, std::vector<FileHandle> files,
+                                 const std::stop_token& stop);
 
   Peer& peer_;
   const SendAnswer send_;
+  PassedFiles passed_;
   std::atomic<bool> running_{false};
   std::jthread thread_;
 };

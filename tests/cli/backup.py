@@ -15,7 +15,9 @@ DISK = ("--durability", "disk")
 
 
 def content(events):
-    return [{field: event[field] for field in CONTENT} for event in events]
+    """What an application sees. The attribute $origin stands for the ID."""
+    return [{**{field: event[field] for field in CONTENT}, "id": event["attrs"].get("$origin", event["id"]),
+             "attrs": {name: value for name, value in event["attrs"].items() if name != "$origin"}} for event in events]
 
 
 def stored(node, topic, *args):
@@ -112,7 +114,7 @@ class Topics(Backups):
         file = pathlib.Path(self.lab.path("saved/overlay.backup"))
         whole = file.read_bytes()
         for damaged, cause in ((whole[:-40], "truncated"), (whole[:-1] + bytes([whole[-1] ^ 1]), "digest"),
-                               (b"boato-backup-2\n", "newer version"), (b"text", "neither a backup")):
+                               (b"boato-backup-3\n", "newer version"), (b"text", "neither a backup")):
             file.write_bytes(damaged)
             self.need_exit(x.run("restore", "saved"), 2, cause)
         self.need_exit(x.run("restore", "nowhere"), 2, "cannot be read")
@@ -136,6 +138,14 @@ class Topics(Backups):
                          [(2, "two"), (3, "three")])
         self.assertEqual(texts(peek(x, "jobs")), ["job"])
         self.assertEqual([item["rule"] for item in x.run("access", "ls", "--json").ok().objects()], ["deny"])
+
+    def test_the_second_format_is_restored(self) -> None:
+        x = self.overlay("x")[0]
+        x.run("restore", os.path.join(SOURCE, "tests/cli/backup-2")).ok()
+        self.assertEqual([(event["number"], event["attrs"]["$origin"].split(":")[2]) for event in stored(x, "ledger")],
+                         [(5001, "5001")])
+        self.assertCountEqual(texts(stored(x, "rooms", "--from", "last")), ["cold", "hot"])
+        self.assertEqual(texts(peek(x, "jobs")), ["job"])
 
 
 class Queues(Backups):

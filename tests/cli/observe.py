@@ -122,9 +122,13 @@ class Observing(LabTest):
         self.assertEqual(self.lab.run("pub", "news", "from a member", env=env, enter=user(64002, 64001)).code, 0)
         heard.need(lambda: heard.lines() == ["from a member"], "the event")
         self.need_exit(self.lab.run("pub", "news", "x", env=env, enter=user(64003, 64003)), 3, "group")
-        self.need_exit(
-            self.lab.run("topic", "export", "news", "/x", env=env, enter=user(64002, 64001)), 4, "own rights"
-        )
+        member = {"env": env, "enter": user(64002, 64001)}
+        self.need_exit(self.lab.run("topic", "export", "news", "system/x", **member), 2, "Permission denied")
+        ask = ("import socket, sys; s = socket.socket(socket.AF_UNIX); s.connect('system/shared.sock');"
+               "s.sendall(sys.stdin.buffer.read()); print(s.makefile().readline())")
+        answer = self.lab.run("-c", ask, program="/usr/bin/python3", enter=self.lab.as_user(64002, 64001),
+                              stdin=b'{"id": 1, "do": "topic", "topic": "news", "file": "system/x"}\n')
+        self.assertIn("own rights", answer.ok().text)
 
 
 if __name__ == "__main__":

@@ -39,6 +39,46 @@ class Guarded(LabTest):
         return [path for path in files if path.is_file() and MARKER.encode() in path.read_bytes()]
 
 
+class LostHosts(Guarded):
+    def state_of(self, node_id: str) -> str:
+        return {item["id"]: item["state"] for item in self.core.run("nodes", "--json").objects()}.get(node_id, "")
+
+    def lose_storage_node(self) -> str:
+        lost = self.lab.node("b", *self.ruled, "--data-dir", "lost", join=self.core)
+        self.grant(lost, *ALL)
+        until(lambda: self.state_of(lost.id) == "up", "b is registered")
+        self.lost_address = lost.address
+        lost.kill()
+        until(lambda: self.state_of(lost.id) == "down", "b is down")
+        return str(lost.id)
+
+    def test_the_name_of_a_replaced_host_is_refused_with_both_ids(self) -> None:
+        self.core.run("topic", "create", "t", "--order", "total", "--replicas", "1").ok()
+        lost, new = self.lose_storage_node(), self.member("b", *self.ruled)
+        until(lambda: self.state_of(new.id) == "up", "the replacement is registered")
+        deny = ("access", "deny", "b", "--authority-key", "root.key")
+        for command in (deny, ("nodes", "forget", "b"), ("nodes", "check", "b"), ("pub", "t", "x", "--to", "b")):
+            self.need_exit(self.core.run(*command), 2, f"{lost} (down)", f"{new.id} (up)")
+        self.core.run("nodes", "forget", lost).ok()
+        self.need_exit(self.core.run(*deny), 2, lost, new.id)
+        self.sign("deny", lost)
+        self.assertEqual(self.sign("grant", "b")[0]["peer"], new.id)
+
+    def test_only_an_administrator_forgets_a_storage_node(self) -> None:
+        """A node that takes over an address forgets its last holder. This one does not know that it may not."""
+        reader = self.member("unaware")
+        self.grant(reader, "--subscribe", "t")
+        lost = self.lose_storage_node()
+        self.grant(self.core, "--subscribe", "#")
+        self.need_exit(self.core.run("nodes", "forget", lost), 4, "may not administer")
+        reader.address = self.lost_address
+        reader.restart()
+        until(lambda: '"left"' in reader.run("nodes", "--json").text, "the reader has forgotten b")
+        reader.stop()
+        until(lambda: self.state_of(reader.id) == "down", "the reader's last message has arrived")
+        self.assertEqual(self.state_of(lost), "down")
+
+
 class Matrix(Guarded):
     def attempts(self, node):
         """Starts every way to read, and every way to write."""

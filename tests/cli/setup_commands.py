@@ -42,6 +42,34 @@ class Setup(LabTest):
         for secret in ("a/authority.key", "b/network.key", "b/data/identity", "b.invitation"):
             self.assertEqual(os.stat(self.lab.path(secret)).st_mode & 0o777, 0o600)
 
+    def test_unused_invitations_are_listed_and_withdrawn(self) -> None:
+        def unused() -> list[str]:
+            return [item["name"] for item in self.at("a", "invite", "--list", "--json").ok().objects()]
+        self.start("a", "init", "--name", "a")
+        ids = [item["id"] for item in self.at("a", "invite", "b", "c", "--json").ok().objects()]
+        second = self.at("a", "invite", "c", "--print", "--json").ok().objects()[0]["id"]
+        self.start("b", "join", "b.invitation")
+        until(lambda: unused() == ["c", "c"], "b has used its invitation")
+        self.need_exit(self.at("a", "invite", "--withdraw", "b"), 5, "no unused invitation")
+        self.need_exit(self.at("a", "invite", "--withdraw", "c"), 2, ids[1], second)
+        for name in (second, "c"):
+            self.at("a", "invite", "--withdraw", name).ok()
+        self.assertEqual(unused(), [])
+        self.lab.start("c", "--config", "c/boato.toml", "join", "c.invitation", "--listen", self.lab.address(), "--run")
+        until(lambda: "it is denied" in self.at("c", "topic", "rm", "t").error, "c is shut out")
+
+    def test_the_first_list_of_invitations_is_read(self) -> None:
+        shutil.copy(pathlib.Path(__file__).with_name("invited-1.txt"), self.lab.path("root.key.invitations"))
+        self.lab.run("access", "authority", "root.key").ok()
+        node = self.lab.node("a", "--set", "access.authority=f4lqollj6ym7vmbopmj4erko6tubuuatznfcalau3t5uegissiqa")
+        self.assertRegex(node.run("invite", "--list", "--authority-key", "root.key").ok().text, r"\nb .* publish #")
+
+    def test_an_expired_invitation_is_refused(self) -> None:
+        self.at("a", "init", "--name", "a", "--listen", self.lab.address()).ok()
+        self.at("a", "invite", "b", "--expires", "1us").ok()
+        self.need_exit(self.at("b", "join", "b.invitation"), 4, "expired")
+        self.assertFalse(os.path.exists(self.lab.path("b")))
+
     def test_the_default_files_serve_every_later_command(self):
         self.lab.run("init", "--name", "a", "--listen", self.lab.address()).ok()
         node = self.lab.start("a", "node")
@@ -103,8 +131,11 @@ class Page(LabTest):
         users = pathlib.Path(self.lab.path("users"))
         users.write_text("ana " + self.lab.run("key", "password", stdin=b"secret").ok().text)
         node = self.lab.node("a", "--http", "0.0.0.0:0", "--set", "http.users_file=users")
-        logins = (None, "ana:secret", "ana:wrong", "ana:secret")
-        self.assertEqual([self.get(node, "http", "/api/node", login) for login in logins], [401, 200, 401, 200])
+        logins = (None, "ana:secret", "ana:wrong")
+        self.assertEqual([self.get(node, "http", "/api/node", login) for login in logins], [401, 200, 401])
+        until(lambda: [self.get(node, "http", "/", login) for login in ("ana:wrong", "ana:secret")] == [401, 429],
+              "the pause hides whether a guess is right")
+        until(lambda: self.get(node, "http", "/api/node", "ana:secret") == 200, "the pause ends")
         users.write_text("")
         node.send(signal.SIGHUP)
         until(lambda: self.get(node, "http", "/", "ana:secret") == 401, "the user is removed")

@@ -11,7 +11,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace boato;
   const std::string input{reinterpret_cast<const char*>(data), size};
   const MemoryFile file{input.starts_with("boato") || size % 8 == 0 ? input : "boato-topic-1\n" + input};
-  const auto head = read_topic_file(file.path(), [](const wire::BatchView&) { return Result<void>{}; });
+  const auto head = read_topic_file(*InputFile::open(TransferKind::topic, file.path()),
+                                    [](const wire::BatchView&) { return Result<void>{}; });
   if (!head && head.error().detail.empty()) std::abort();
   return 0;
 }

@@ -12,6 +12,12 @@
 
 namespace boato::gateway {
 
+// A restore adds this attribute, and the clients of a gateway must get their messages unchanged. An import
+// also adds $time, and both stay visible.
+[[nodiscard]] inline bool is_added_by_restore(const Event& event, const Attribute& attribute) {
+  return attribute.name == "$origin" && event.find("$time") == nullptr;
+}
+
 class AttributeList {
  public:
   // False: the name is taken or invalid, the text is not UTF-8, or a limit is reached. It keeps only views.

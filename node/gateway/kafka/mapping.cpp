@@ -65,7 +65,8 @@ std::string headers_of(const Event& event) {
   std::vector<std::string> texts;
   for (const Attribute& attribute : event.attributes()) {
     if (attribute.name == time_attribute || attribute.name == producer_attribute ||
-        attribute.name == order_attribute || (attribute.name == tombstone_attribute && is_tombstone(event)))
+        attribute.name == order_attribute || is_added_by_restore(event, attribute) ||
+        (attribute.name == tombstone_attribute && is_tombstone(event)))
       continue;
     texts.reserve(event.attributes().size());  // the headers are views into it
     headers.push_back({attribute.name, {}});

@@ -73,7 +73,7 @@ std::string properties_of(const Event& event) {
                                  .value_or(binary_attribute(event, "mqtt.correlation"));
   std::vector<std::pair<std::string_view, std::string>> sorted;
   for (const Attribute& attribute : event.attributes()) {
-    if (attribute.name.starts_with(own_attributes)) continue;
+    if (attribute.name.starts_with(own_attributes) || is_added_by_restore(event, attribute)) continue;
     std::string text = attribute_text(attribute.value);
     if (is_string(attribute.name) && is_string(text)) sorted.emplace_back(attribute.name, std::move(text));
   }

@@ -1,14 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/access.hpp>
 
+#include "node/host/api/identities.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/util/printable.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <algorithm>
+#include <sstream>
 
 namespace boato {
 namespace {
@@ -116,6 +119,24 @@ Result<std::string> sign_rule(const std::string& authority_key_file, std::string
   if (statement.empty())
     return Error{Errc::too_large, "the patterns of a grant may have about 2,000 bytes together"};
   return std::string{text(statement)};
+}
+
+std::optional<AccessRule> read_signed_rule(std::string_view signed_rule) {
+  wire::StatementView statement;
+  wire::AccessRule body;
+  if (!wire::parse_statement(bytes(signed_rule), statement) ||
+      statement.type != wire::StatementType::access_rule || !wire::decode_record(statement.body, body))
+    return std::nullopt;
+  const auto patterns = [](std::string_view lines) {
+    std::vector<std::string> found;
+    std::istringstream in{std::string{lines}};
+    for (std::string line; std::getline(in, line);) found.push_back(line);
+    return found;
+  };
+  return AccessRule{body.subject, static_cast<AccessRule::Kind>(body.verb),
+                    Grant{patterns(body.publish), patterns(body.subscribe), patterns(body.administer),
+                          wall_time_at(body.expires_us)},
+                    statement.issuer, wall_time_at(statement.version)};
 }
 
 Result<void> apply_rule(Peer& peer, std::string_view signed_rule) {

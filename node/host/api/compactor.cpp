@@ -8,6 +8,7 @@
 #include "node/host/api/topic_calls.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/delivery/compacted_part.hpp"
+#include "node/host/topics/unfinished_restore.hpp"
 #include "overlay/core/replicas/local_replicas.hpp"
 #include "overlay/membership/directory.hpp"
 
@@ -204,7 +205,7 @@ Async<> run_compactor(PeerCommon& peer) {
   Host& host = *peer.host;
   for (CompactionSchedule schedule;;) {
     co_await host.calls().sleep_until(host.now() + compaction_look_every);
-    if (peer.has_older_replicas) continue;
+    if (peer.has_older_replicas || unfinished_restore(host.core().directory())) continue;
     for (const TopicTag tag : update_schedule(host.core(), host.now(), schedule)) {
       if (host.core().directory().find(tag) == nullptr) continue;  // a subscription would create it again
       CompactionDue& due = schedule.at(tag);

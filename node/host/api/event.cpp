@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <boato/backup.hpp>
 #include <boato/event.hpp>
 
 #include "node/host/delivery/shared_batch.hpp"
+#include "node/util/start_text.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/wire/attributes.hpp"
 
@@ -25,6 +27,11 @@ std::string_view Event::domain() const { return shared_ ? std::string_view{*shar
 EventId Event::id() const {
   if (!shared_) return {};
   return {shared_->publisher, shared_->incarnation, shared_->first + index_};
+}
+
+EventId original_id(const Event& event) {
+  const auto* origin = std::get_if<std::string_view>(event.find("$origin"));
+  return origin ? parse_event_id(*origin).value_or(event.id()) : event.id();
 }
 
 WallTime Event::time() const {

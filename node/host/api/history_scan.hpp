@@ -13,6 +13,7 @@ struct HistoryScan {
   std::chrono::steady_clock::time_point until = std::chrono::steady_clock::time_point::max();
   Duration stall_max = std::chrono::hours{24};  // without a new item
   bool from_minority = false;
+  Start from = Start::beginning();
 };
 
 // `on_item` gets the events and the gaps. Errors: no_quorum, not_allowed, timeout, and those of `on_item`.
@@ -24,6 +25,8 @@ struct HistoryScan {
 [[nodiscard]] inline bool is_loss(const Gap& gap) {
   return gap.reason != Gap::Reason::not_for_you && gap.reason != Gap::Reason::repeated;
 }
+// The events of a gap that should still exist. A gap of unknown size counts as one.
+[[nodiscard]] std::uint64_t count_unreadable(const Item& item);
 // The event in the format of a batch.
 [[nodiscard]] Bytes bytes_of(const Event& event);
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/machine_checkpoints.hpp"
 
+#include <boato/backup.hpp>
+
 #include <algorithm>
 #include <string_view>
 #include <utility>
@@ -63,7 +65,7 @@ std::optional<Machine::Snapshot> CheckpointSearch::add(const Event& event) {
   bytes_ += event.payload().size() + stored_event_overhead;
   const auto part = CheckpointPart::of(event);
   if (!part || part->version + 1 < events_.front().number()) return std::nullopt;
-  const EventId id = event.id();
+  const EventId id = original_id(event);
   const Bytes data = event.payload();
   auto state = assembler_.add({id.publisher, Incarnation{id.incarnation}},
                               {part->version, part->offset, part->offset + data.size(), part->last, data});

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/nodes.hpp>
 
+#include "node/host/api/catalog_wait.hpp"
+#include "node/host/api/identities.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/topic_calls.hpp"
+#include "node/util/printable.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/wire/attributes.hpp"
@@ -57,18 +60,41 @@ NodeInfo describe_node(const PeerCore& core, const NodeEntry& node) {
   return info;
 }
 
-// A replaced host often has the name of its predecessor, so a node in the `likely` state is preferred.
-Result<PeerId> node_named(const PeerCore& core, const std::string& name, NodeInfo::State likely) {
+bool node_fits(const NodeEntry& node, const std::string& name) {
   constexpr std::size_t prefix_min = 8;
-  std::vector<std::pair<int, PeerId>> fitting;
-  for (const auto& [id, node] : core.nodes().all())
-    if (node.name == name || (name.size() >= prefix_min && to_text(id).starts_with(name)))
-      fitting.emplace_back(state_of(core, node) == likely ? 0 : node.gone() ? 2 : 1, id);
-  std::ranges::sort(fitting);
-  if (fitting.empty()) return Error{Errc::no_such, "there is no node " + name + ": see 'boato nodes'"};
-  if (fitting.size() > 1 && fitting[0].first == fitting[1].first && fitting[0].first < 2)
-    return Error{Errc::bad_name, "several nodes fit " + name + ": give the id, which 'boato nodes' lists"};
-  return fitting.front().second;
+  return node.name == name || (name.size() >= prefix_min && to_text(node.id).starts_with(name));
+}
+
+// A replaced host often has the name of its predecessor, whose key may be in other hands.
+Identities identities_in_use(Host& host, const std::string& name, bool for_access) {
+  const PeerCore& core = host.core();
+  Identities found;
+  for (const auto& [id, node] : core.nodes().all()) {
+    if (!node_fits(node, name)) continue;
+    const NodeInfo::State state = state_of(core, node);
+    const bool has_folder = (node.flags & wire::flag_storage) != 0 || !node.runs.empty();
+    const bool may_return = state == NodeInfo::State::down || (for_access && !core.access().denied(id));
+    if (state == NodeInfo::State::up || (has_folder && may_return) ||
+        core.access().valid_grant(host.now(), id))
+      found[id] = to_string(state);
+  }
+  return found;
+}
+
+Result<PeerId> node_named(Host& host, const std::string& name) {
+  Identities fitting = identities_in_use(host, name, false);
+  std::optional<PeerId> gone;
+  for (const auto& [id, node] : host.core().nodes().all()) {
+    if (!node_fits(node, name)) continue;
+    if (node.gone())
+      gone = id;
+    else
+      fitting[id] = to_string(state_of(host.core(), node));
+  }
+  if (fitting.size() > 1) return ambiguous_name(name, fitting);
+  if (!fitting.empty()) return fitting.begin()->first;
+  if (gone) return *gone;
+  return Error{Errc::no_such, "there is no node " + name + ": see 'boato nodes'"};
 }
 
 // Waits for the register and for this node's own record in it.
@@ -111,7 +137,7 @@ ApiCall<NodeInfo> forget_node_call(PeerCommon& peer, std::string name) {
   if (const auto allowed = peer.rights.check(Right::administer, "#"); !allowed) co_return allowed.error();
   const Time deadline = deadline_after(peer, forget_probe_within);
   co_await await_register(peer, deadline);
-  const auto id = node_named(host.core(), name, NodeInfo::State::down);
+  const auto id = node_named(host, name);
   if (!id) co_return id.error();
   const std::vector<PeerId> one{*id};
   co_await probe_nodes(host, one, deadline);
@@ -132,7 +158,7 @@ ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string 
   // Topics that this peer has not heard of yet would look safe.
   const bool is_settled = co_await host.calls().until([&] { return host.core().settled(); }, deadline);
   if (!is_settled) co_return Error{Errc::timeout, "this peer has not learned the overlay's topics yet"};
-  const auto id = node_named(host.core(), name, NodeInfo::State::up);
+  const auto id = node_named(host, name);
   if (!id) co_return id.error();
   const Time since = host.now();
   std::vector<StopRisk> risks = host.core().check_stop(since, *id, since);
@@ -152,6 +178,19 @@ ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string 
 
 }  // namespace
 
+Identities nodes_fitting(const Peer& peer, const std::string& name, bool for_access) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  return impl.common->inbox.call([&] { return identities_in_use(*impl.host, name, for_access); })
+      .value_or(Identities{});
+}
+
+Error ambiguous_name(const std::string& name, const Identities& identities) {
+  std::string list;
+  for (const auto& [id, state] : identities)
+    list.append(list.empty() ? "" : ", ").append(to_text(id)).append(" (").append(state).append(")");
+  return {Errc::bad_name, "several peers fit '" + printable(name) + "': " + list + "; give one of these ids"};
+}
+
 std::string_view to_string(NodeInfo::State state) {
   if (state == NodeInfo::State::up) return "up";
   return state == NodeInfo::State::down ? "down" : "left";
@@ -168,6 +207,7 @@ Result<NodeInfo> forget_node(Peer& peer, std::string_view node) {
 }
 
 Result<std::vector<TopicAtRisk>> check_node(const Peer& peer, std::string_view node, Duration within) {
+  if (const auto known = await_catalog(peer); !known) return known.error();
   PeerCommon& common = *PeerAccess::impl(peer).common;
   return await_call(common, check_node_call(common, std::string{node}, within));
 }

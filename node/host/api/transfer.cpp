@@ -5,6 +5,7 @@
 #include "node/host/api/administration.hpp"
 #include "node/host/api/history_scan.hpp"
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/topic_transfer.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/storage/topic_file.hpp"
 #include "node/util/units.hpp"
@@ -45,14 +46,14 @@ std::optional<TopicFileHead> head_of(Peer& peer, std::string_view topic) {
 }
 
 // Reads all of a file before any of it is published.
-Result<TopicFileHead> check_export(const std::string& file) {
+Result<TopicFileHead> check_export(const InputFile& file) {
   auto head = read_topic_file(file, [&](const wire::BatchView& batch) -> Result<void> {
     wire::EventCursor events{batch.events};
     for (wire::EventView event; events.next(event);) {
       PublishOptions options;
       wire::EventExt ext;
       if (!wire::decode_attributes(event.attributes, options.attributes) || !wire::decode_ext(event.ext, ext))
-        return Error{Errc::bad_config, file + " contains an event with malformed attributes"};
+        return Error{Errc::bad_config, file.name + " contains an event with malformed attributes"};
     }
     return {};
   });
@@ -62,6 +63,19 @@ Result<TopicFileHead> check_export(const std::string& file) {
 
 Result<Transfer> write_export(Peer& peer, std::string_view topic, const std::string& file, Duration within,
                               bool from_minority) {
+  auto output = OutputFile::open(TransferKind::topic, file);
+  const auto done =
+      output ? export_topic_to(peer, topic, output->sink(), within, from_minority) : output.error();
+  if (!done) return done.error();
+  const auto other_name = output->commit(done->is_complete);
+  if (!other_name) return other_name.error();
+  return done->counts;
+}
+
+}  // namespace
+
+Result<TopicExport> export_topic_to(Peer& peer, std::string_view topic, ByteSink sink, Duration within,
+                                    bool from_minority) {
   const auto head = head_of(peer, topic);
   if (!head)
     return Error{Errc::no_such, "there is no topic " + std::string{topic} + "; 'boato topic ls' lists them"};
@@ -72,8 +86,6 @@ Result<Transfer> write_export(Peer& peer, std::string_view topic, const std::str
     return Error{
         Errc::not_allowed,
         std::string{topic} + " is compacted, so its events have lost their signatures: use 'boato backup'"};
-  const auto target = export_target(file);
-  if (!target) return target.error();
   Transfer done;
   if (head->contract.durability == Durability::disk) {
     const auto replicas = poll_replicas(peer, topic);
@@ -86,28 +98,27 @@ Result<Transfer> write_export(Peer& peer, std::string_view topic, const std::str
                                         " is reachable, so the file could lack acknowledged events: "
                                         "--from-minority exports what the others have"};
   }
-  TopicFileWriter writer{*target, *head};
+  TopicFileWriter writer{std::move(sink), *head};
+  bool is_complete = !done.minority;
   std::map<std::pair<PeerId, std::uint64_t>, std::uint64_t> written;  // last number of each stream
   const auto read =
       scan_history(peer, topic, {.until = Clock::now() + bounded(within), .from_minority = done.minority},
                    [&](const Item& item) -> Result<void> {
                      if (const Gap* gap = std::get_if<Gap>(&item)) done.missing += gap->last - gap->first + 1;
+                     is_complete = is_complete && count_unreadable(item) == 0;
                      const Event* event = std::get_if<Event>(&item);
                      if (!event) return {};
                      ++done.events;
                      const SharedBatch& batch = *EventAccess::batch(*event);
                      std::uint64_t& upto = written[{batch.publisher, batch.incarnation}];
                      if (event->id().seq <= upto) return {};
-                     writer.add(batch.bytes.bytes());
                      upto = batch.first + batch.events.size() - 1;
-                     return {};
+                     return writer.add(batch.bytes.bytes());
                    });
   if (!read) return read.error();
   if (const auto finished = writer.finish(); !finished) return finished.error();
-  return done;
+  return TopicExport{done, is_complete};
 }
-
-}  // namespace
 
 Result<Transfer> export_topic(Peer& peer, std::string_view topic, const std::string& file, Duration within) {
   return write_export(peer, topic, file, within, false);
@@ -118,6 +129,12 @@ Result<Transfer> rescue_topic(Peer& peer, std::string_view topic, const std::str
 }
 
 Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_view name, Duration within) {
+  const auto input = InputFile::open(TransferKind::topic, file);
+  return input ? import_topic_from(peer, *input, name, within, [] { return true; }) : input.error();
+}
+
+Result<Transfer> import_topic_from(Peer& peer, const InputFile& file, std::string_view name, Duration within,
+                                   const std::function<bool()>& goes_on) {
   const auto until = Clock::now() + bounded(within);
   const auto from = check_export(file);
   if (!from) return from.error();
@@ -161,6 +178,7 @@ Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_v
     return {};
   };
   const auto published = read_topic_file(file, [&](const wire::BatchView& batch) -> Result<void> {
+    if (!goes_on()) return Error{Errc::closed, "the transfer was cancelled"};
     wire::EventCursor events{batch.events};
     wire::EventView event;
     for (std::uint64_t seq = batch.first.raw(); events.next(event); ++seq) {
@@ -173,7 +191,7 @@ Result<Transfer> import_topic(Peer& peer, const std::string& file, std::string_v
       PublishOptions options;
       wire::EventExt ext;
       if (!wire::decode_attributes(event.attributes, options.attributes) || !wire::decode_ext(event.ext, ext))
-        return Error{Errc::bad_config, file + " was changed during the import"};
+        return Error{Errc::bad_config, file.name + " was changed during the import"};
       std::erase_if(options.attributes,
                     [](const Attribute& a) { return a.name == origin_name || a.name == time_name; });
       options.attributes.push_back({origin_name, std::string_view{origin}});

@@ -4,12 +4,14 @@
 #include <boato/backup.hpp>
 
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/backup/open_files.hpp"
 #include "node/host/backup/queue_scan.hpp"
 #include "node/host/backup/topic_dump.hpp"
+#include "node/host/base/clock.hpp"
 #include "node/host/queues/binding.hpp"
+#include "node/util/restore_topic.hpp"
 
 #include <algorithm>
-#include <filesystem>
 
 namespace boato {
 namespace backup {
@@ -25,97 +27,163 @@ void write_rules(Job& job, FileWriter& file) {
   job.totals.rules = statements.size();
 }
 
-void expect_binding_cursors(Peer& peer, const Declaration& queue, std::map<std::string, TopicDump>& dumps) {
+void add_bindings(Job& job, const Declaration& queue, const queue::Origins& intake,
+                  std::map<std::string, TopicDump>& dumps) {
   const auto settings = queue::settings_of(queue.contract);
   if (!settings || settings->pattern.empty()) return;
-  const PeerImpl& impl = PeerAccess::impl(peer);
+  const PeerImpl& impl = PeerAccess::impl(job.peer);
   impl.common->inbox.call([&] {
     const PeerCore& core = impl.host->core();
     for (const std::string& source : disk_sources(core, settings->pattern)) {
-      const TopicRecord* carrier =
-          has_wildcard(source) ? core.domains().prefix_of(source) : core.domains().carrier(source);
+      const TopicRecord* carrier = core.domains().carrier(source);
       if (const auto dump = carrier ? dumps.find(carrier->name) : dumps.end(); dump != dumps.end())
-        dump->second.expect_cursor((source == carrier->name ? "" : source + ": ") +
-                                   binding_cursor(queue.tag));
+        dump->second.add_binding((source == carrier->name ? "" : source + ": ") + binding_cursor(queue.tag),
+                                 {job, queue, source, intake});
     }
   });
 }
 
-Result<void> write_queues(Job& job, std::span<const Declaration> queues, const std::string& path,
-                          FileWriter& file) {
-  job.totals.queues = queues.size();
-  const std::string folder = std::filesystem::absolute(path).parent_path();
-  return QueueScan::run(job, queues, folder, [&](const Queued& queued) {
+Result<QueueScan::Intakes> write_queues(Job& job, std::vector<Declaration>& queues, Spool& spool,
+                                        FileWriter& file, const QueueScan::FindNew& find_new) {
+  const auto write = [&](const Queued& queued) {
     file.add(queued);
     ++job.totals.messages;
     return job.report();
+  };
+  auto intakes = QueueScan::run(job, queues, spool, write, find_new);
+  if (!intakes) return intakes;
+  std::erase_if(queues, [&](const Declaration& queue) { return !intakes->contains(queue.name); });
+  for (const Declaration& queue : queues) file.add(queue);
+  job.totals.queues = queues.size();
+  return intakes;
+}
+
+// Old messages may have moved to a new queue, such as one for dead letters.
+Result<std::vector<Declaration>> add_new_queues(Peer& peer, std::vector<Declaration>& queues) {
+  auto created = declarations_of(peer);
+  if (!created) return created;
+  std::set<std::string> known;
+  for (const Declaration& queue : queues) known.insert(queue.name);
+  std::erase_if(*created, [&](const Declaration& one) {
+    return !is_queue(one) || known.contains(one.name) ||
+           !queue::settings_of(one.contract).value_or(queue::Settings{}).pattern.empty();
   });
+  queues.insert(queues.end(), created->begin(), created->end());
+  return created;
+}
+
+// A topic that is removed during the backup gets no declaration, so a restore skips its section.
+Result<void> write_topics(Job& job, std::map<std::string, TopicDump>& dumps, Spool& spool, FileWriter& file) {
+  for (; !dumps.empty(); dumps.erase(dumps.begin())) {
+    TopicDump& dump = dumps.begin()->second;
+    const Declaration& topic = dump.declaration();
+    if (was_removed(job.peer, topic)) continue;
+    const BackupTotals before = job.totals;
+    if (auto written = has_history(topic.contract) ? dump.write(file, spool) : job.report(); !written) {
+      if (!was_removed(job.peer, topic)) return written;
+      job.totals = before;
+      continue;
+    }
+    file.add(topic);
+    ++job.totals.topics;
+  }
+  return {};
 }
 
 // An event that a binding has passed is in its queue. The order cursors, queues, topics therefore loses none.
-Result<void> write_overlay(Job& job, const std::string& path) {
+Result<void> write_overlay(Job& job, Spool& spool, FileWriter& file) {
   const auto declarations = declarations_of(job.peer);
   if (!declarations) return declarations.error();
-  FileWriter file{path};
-  write_rules(job, file);
+  if (declaration_of(job.peer, restore_topic))
+    return Error{Errc::conflict,
+                 "a restore is unfinished, so a backup would be incomplete: see 'boato health'"};
   std::vector<Declaration> queues;
   std::map<std::string, TopicDump> dumps;
   for (const Declaration& declaration : *declarations) {
-    file.add(declaration);
     if (is_queue(declaration)) {
       queues.push_back(declaration);
       continue;
     }
-    ++job.totals.topics;
-    if (!has_history(declaration.contract)) continue;
     TopicDump& dump = dumps.try_emplace(declaration.name, job, declaration).first->second;
-    if (auto read = dump.read_cursors(); !read) return read;
+    if (!has_history(declaration.contract) || was_removed(job.peer, declaration)) continue;
+    if (auto read = dump.read_cursors(); !read && !was_removed(job.peer, declaration)) return read;
   }
-  for (const Declaration& queue : queues) expect_binding_cursors(job.peer, queue, dumps);
-  if (auto written = write_queues(job, queues, path, file); !written) return written;
-  for (auto& [name, dump] : dumps)
-    if (auto written = dump.write(file); !written) return written;
-  return file.finish();
+  const auto intakes =
+      write_queues(job, queues, spool, file, [&] { return add_new_queues(job.peer, queues); });
+  if (!intakes) return intakes.error();
+  for (const Declaration& queue : queues) add_bindings(job, queue, intakes->at(queue.name), dumps);
+  if (auto written = write_topics(job, dumps, spool, file); !written) return written;
+  write_rules(job, file);
+  return {};
+}
+
+Error queue_removed(std::string_view name) {
+  return {Errc::no_such, "the queue " + std::string{name} + " was removed"};
 }
 
 Result<Declaration> declaration_of_queue(Peer& peer, std::string_view name) {
   if (const auto opened = peer.queue(name); !opened) return opened.error();
-  const auto declarations = declarations_of(peer);
-  if (!declarations) return declarations.error();
-  const auto found = std::ranges::find(*declarations, queue::topic_of(name), &Declaration::name);
-  if (found == declarations->end())
-    return Error{Errc::no_such, "the queue " + std::string{name} + " was removed"};
-  return *found;
+  auto declaration = declaration_of(peer, queue::topic_of(name));
+  if (!declaration) return queue_removed(name);
+  return std::move(*declaration);
+}
+
+Result<BackupTotals> write_stream(Job job, ByteSink sink, FileHandle spool_file,
+                                  const std::function<Result<void>(Job&, Spool&, FileWriter&)>& write) {
+  const std::uint64_t began_us = wall_now_us();
+  FileWriter file{std::move(sink)};
+  Spool spool{std::move(spool_file)};
+  job.output = &file;
+  if (const auto written = write(job, spool, file); !written) return written.error();
+  file.add(Summary{began_us, job.totals.missing});
+  if (const auto finished = file.finish(); !finished) return finished.error();
+  return job.totals;
+}
+
+Result<BackupTotals> write_named_file(
+    TransferKind kind, const std::string& path,
+    const std::function<Result<BackupTotals>(ByteSink, FileHandle)>& write) {
+  auto output = OutputFile::open(kind, path);
+  auto spool = output ? open_unnamed_file(output->folder()) : output.error();
+  if (!spool) return spool.error();
+  auto totals = write(output->sink(), std::move(*spool));
+  if (!totals) return totals;
+  if (const auto committed = output->commit(totals->missing == 0); !committed) return committed.error();
+  return totals;
 }
 
 }  // namespace
 }  // namespace backup
 
+Result<BackupTotals> back_up_to(Peer& peer, ByteSink sink, FileHandle spool, const BackupProgress& progress) {
+  return backup::write_stream({peer, progress}, std::move(sink), std::move(spool), backup::write_overlay);
+}
+
 Result<BackupTotals> back_up(Peer& peer, const std::string& folder, const BackupProgress& progress) {
-  std::error_code error;
-  if (folder.find('\0') == std::string::npos) std::filesystem::create_directories(folder, error);
-  if (error)
-    return Error{Errc::bad_config, "the folder " + folder + " cannot be created: " + error.message()};
-  const auto path = backup::file_target(backup::file_in(folder));
-  if (!path) return path.error();
-  backup::Job job{peer, progress};
-  if (auto written = backup::write_overlay(job, *path); !written) return written.error();
-  return job.totals;
+  return backup::write_named_file(TransferKind::backup, folder, [&](ByteSink sink, FileHandle spool) {
+    return back_up_to(peer, std::move(sink), std::move(spool), progress);
+  });
+}
+
+Result<BackupTotals> export_queue_to(Peer& peer, std::string_view queue, ByteSink sink, FileHandle spool,
+                                     const BackupProgress& progress) {
+  const auto declaration = backup::declaration_of_queue(peer, queue);
+  if (!declaration) return declaration.error();
+  const auto write = [&](backup::Job& job, backup::Spool& payloads,
+                         backup::FileWriter& file) -> Result<void> {
+    std::vector queues{*declaration};
+    if (const auto written = backup::write_queues(job, queues, payloads, file, {}); !written)
+      return written.error();
+    return queues.empty() ? backup::queue_removed(queue) : Result<void>{};
+  };
+  return backup::write_stream({peer, progress}, std::move(sink), std::move(spool), write);
 }
 
 Result<BackupTotals> export_queue(Peer& peer, std::string_view queue, const std::string& file,
                                   const BackupProgress& progress) {
-  const auto declaration = backup::declaration_of_queue(peer, queue);
-  if (!declaration) return declaration.error();
-  const auto path = backup::file_target(file);
-  if (!path) return path.error();
-  backup::Job job{peer, progress};
-  backup::FileWriter writer{*path};
-  writer.add(*declaration);
-  if (auto written = backup::write_queues(job, {&*declaration, 1}, *path, writer); !written)
-    return written.error();
-  if (auto finished = writer.finish(); !finished) return finished.error();
-  return job.totals;
+  return backup::write_named_file(TransferKind::queue, file, [&](ByteSink sink, FileHandle spool) {
+    return export_queue_to(peer, queue, std::move(sink), std::move(spool), progress);
+  });
 }
 
 Result<std::vector<Event>> peek_queue(Peer& peer, std::string_view queue, std::size_t count) {
@@ -134,9 +202,10 @@ Result<std::vector<Event>> peek_queue(Peer& peer, std::string_view queue, std::s
     return lent ? Result<void>{} : Error{Errc::closed, "the peer is closed"};
   };
   backup::Job job{peer, {}};
-  std::error_code error;
-  const auto scanned =
-      backup::QueueScan::run(job, {&*declaration, 1}, std::filesystem::temp_directory_path(error), collect);
+  auto file = open_unnamed_file({});
+  if (!file) return file.error();
+  backup::Spool spool{std::move(*file)};
+  const auto scanned = backup::QueueScan::run(job, {&*declaration, 1}, spool, collect);
   if (!scanned) return scanned.error();
   return events;
 }

@@ -7,16 +7,14 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <filesystem>
-#include <fstream>
 
 namespace boato::backup {
 namespace {
 
-constexpr std::string_view file_magic = "boato-backup-1\n", any_version = "boato-backup-";
-constexpr std::size_t flush_bytes = std::size_t{1} << 20;
-constexpr std::size_t record_bytes_max = wire::payload_bytes_limit + flush_bytes;
-constexpr std::size_t length_bytes = sizeof(std::uint32_t);
+constexpr std::string_view file_magic = "boato-backup-2\n", first_magic = "boato-backup-1\n",
+                           any_version = "boato-backup-";
+constexpr std::uint64_t number_max = std::uint64_t{1} << 60;
+constexpr std::size_t record_bytes_max = wire::payload_bytes_limit + (std::size_t{1} << 20);
 
 void write_fields(queue::Writer& out, const Rule& rule) { out.blob(rule.statement); }
 void write_fields(queue::Writer& out, const Section& section) { out.text(section.topic); }
@@ -35,7 +33,12 @@ void write_fields(queue::Writer& out, const Declaration& declaration) {
 void write_fields(queue::Writer& out, const Stored& stored) {
   out.number(stored.number);
   out.text(stored.topic);
-  queue::Message{stored.event}.write(out);
+  queue::Message{stored.event, stored.id}.write(out);
+}
+
+void write_fields(queue::Writer& out, const LastValue& value) { write_fields(out, value.stored); }
+void write_fields(queue::Writer& out, const Summary& summary) {
+  out.numbers(summary.began_us, summary.missing);
 }
 
 void write_fields(queue::Writer& out, const Cursor& cursor) {
@@ -59,8 +62,15 @@ Declaration read_declaration(queue::Reader& in) {
   contract.min_replicas = static_cast<std::uint32_t>(in.at_most(UINT32_MAX));
   contract.note = in.text();
   contract.place = in.text();
-  in.require(is_topic_pattern(declaration.name));
+  in.require(is_topic_pattern(declaration.name) && wire::is_contract(contract));
   return declaration;
+}
+
+Stored read_stored(queue::Reader& in) {
+  const std::uint64_t number = in.at_most(number_max);
+  const std::string_view topic = in.text();
+  const queue::Message message = queue::Message::read(in);
+  return {number, topic, message.event, message.id};
 }
 
 Record read_record(queue::Reader& in) {
@@ -68,74 +78,91 @@ Record read_record(queue::Reader& in) {
     case 0: return Rule{in.blob()};
     case 1: return read_declaration(in);
     case 2: return Section{in.text()};
-    case 3: return Stored{in.number(), in.text(), queue::Message::read(in).event};
-    case 4: return LastNumber{in.number()};
+    case 3: return read_stored(in);
+    case 4: return LastNumber{in.at_most(number_max)};
     case 5: return Cursor{in.text(), in.number()};
-    default: return Queued{in.text(), in.duration(), in.duration(), queue::Message::read(in)};
+    case 6: return Queued{in.text(), in.duration(), in.duration(), queue::Message::read(in)};
+    case 7: return LastValue{read_stored(in)};
+    default: return Summary{in.at_most(number_max), in.number()};
   }
 }
 
-Error file_error(const std::string& path, const std::string& why) {
-  return {Errc::bad_config, path + ' ' + why};
+Error file_error(const InputFile& file, const TopicFileInput& in, const std::string& why) {
+  return {
+      Errc::bad_config,
+      file.name + ' ' +
+          (in.read_error() != 0 ? std::string{"cannot be read: "} + std::strerror(in.read_error()) : why)};
+}
+
+Error damage_error(const InputFile& file, const TopicFileInput& in, const std::string& what) {
+  return file_error(file, in, in.ok() ? "is damaged: " + what : "is truncated: it ends too early");
+}
+
+Result<void> read_records(const InputFile& file, TopicFileInput& in, std::optional<std::uint64_t> end,
+                          const OnRecord& on_record) {
+  for (std::uint64_t begin = in.offset(); !end || begin < *end; begin = in.offset()) {
+    const auto size = in.number<std::uint32_t>();
+    if (size == 0 && !end) break;
+    const auto record = decode_record(in.take(size <= record_bytes_max ? size : 0));
+    if (!record) return damage_error(file, in, "a record is malformed");
+    if (auto taken = on_record(*record, {begin, in.offset()}); !taken) return taken;
+  }
+  return {};
 }
 
 }  // namespace
 
-Result<std::string> file_target(const std::string& path) {
-  return export_target(path, {file_magic}, "a backup or a queue export");
+void encode_record(const Record& record, queue::Buffer& buffer) {
+  buffer.clear();
+  queue::Writer out{buffer};
+  out.number(record.index());
+  std::visit([&](const auto& fields) { write_fields(out, fields); }, record);
 }
 
-FileWriter::FileWriter(std::string path) : path_{std::move(path)}, file_{path_} {
-  queue::Writer{waiting_}.raw(bytes(file_magic));
+std::optional<Record> decode_record(Bytes encoded) {
+  queue::Reader fields{encoded};
+  Record record = read_record(fields);
+  if (!fields.done()) return std::nullopt;
+  return record;
+}
+
+FileWriter::FileWriter(ByteSink sink) : out_{std::move(sink)} { out_.write(bytes(file_magic)); }
+
+void FileWriter::write_encoded() {
+  std::array<std::byte, sizeof(std::uint32_t)> length{};
+  put_be(length.data(), static_cast<std::uint32_t>(encoded_.size()));
+  out_.write(length);
+  out_.write(encoded_);
 }
 
 void FileWriter::add(const Record& record) {
-  const std::size_t start = waiting_.size();
-  waiting_.resize(start + length_bytes);
-  queue::Writer out{waiting_};
-  out.number(record.index());
-  std::visit([&](const auto& fields) { write_fields(out, fields); }, record);
-  put_be(waiting_.data() + start, static_cast<std::uint32_t>(waiting_.size() - start - length_bytes));
-  if (waiting_.size() >= flush_bytes) flush();
-}
-
-void FileWriter::flush() {
-  digest_.add(waiting_);
-  file_.write(text(Bytes{waiting_}));
-  waiting_.clear();
+  encode_record(record, encoded_);
+  write_encoded();
 }
 
 Result<void> FileWriter::finish() {
-  waiting_.resize(waiting_.size() + length_bytes);
-  flush();
-  const Digest digest = digest_.finish();
-  file_.write(text(view(digest)));
-  if (!file_.replace()) return file_error(path_, std::string{"cannot be written: "} + std::strerror(errno));
-  return {};
+  encoded_.clear();
+  write_encoded();
+  return out_.finish();
 }
 
-Result<Digest> read_file(const std::string& path, const OnRecord& on_record) {
-  std::error_code error;
-  if (path.find('\0') != std::string::npos || !std::filesystem::is_regular_file(path, error))
-    return file_error(path, "cannot be read: " + (error ? error.message() : "it is not a regular file"));
-  TopicFileInput in{path};
-  const auto refuse = [&](const std::string& why) {
-    return file_error(path, in.read_failed() ? std::string{"cannot be read: "} + std::strerror(errno) : why);
-  };
-  if (const std::string_view first = text(in.take(file_magic.size())); first != file_magic)
-    return refuse(first.starts_with(any_version) ? "was written by a newer version of boato"
-                                                 : "is neither a backup nor a queue export");
-  while (const auto size = in.number<std::uint32_t>()) {
-    queue::Reader fields{in.take(size <= record_bytes_max ? size : 0)};
-    const Record record = read_record(fields);
-    if (!fields.done())
-      return refuse(in.ok() ? "is damaged: a record is malformed" : "is truncated: it ends too early");
-    if (const auto taken = on_record(record); !taken) return taken.error();
-  }
+Result<Digest> read_file(const InputFile& file, const OnRecord& on_record) {
+  TopicFileInput in{file};
+  if (const std::string_view first = text(in.take(file_magic.size()));
+      first != file_magic && first != first_magic)
+    return file_error(file, in,
+                      first.starts_with(any_version) ? "was written by a newer version of boato"
+                                                     : "is neither a backup nor a queue export");
+  if (const auto read = read_records(file, in, std::nullopt, on_record); !read) return read.error();
   const Digest digest = in.digest.finish();
   if (!std::ranges::equal(view(digest), in.take(digest.raw.size())) || !in.at_end())
-    return refuse(in.ok() ? "is damaged: its digest does not match" : "is truncated: it ends too early");
+    return damage_error(file, in, "its digest does not match");
   return digest;
+}
+
+Result<void> read_extent(const InputFile& file, Extent extent, const OnRecord& on_record) {
+  TopicFileInput in{file, extent.begin};
+  return read_records(file, in, extent.end, on_record);
 }
 
 }  // namespace boato::backup

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The file of a backup or of an exported queue.
-//   "boato-backup-1\n" | records | a length of 0 | the digest of all that precedes it (see TopicFileDigest)
+//   "boato-backup-2\n" | records | a length of 0 | the digest of all that precedes it (see TopicFileDigest)
 //   record: length u32 | kind, which is its index in Record | its fields (see overlay/queue/codec.hpp)
+// Format 1 has no IDs of events, no LastValue and no Summary.
 #pragma once
 
 #include <boato/result.hpp>
@@ -23,6 +24,7 @@ struct Declaration {
   std::string name;
   TopicTag tag;  // the cursors of a queue's binding are named after it
   Contract contract;
+  std::uint64_t first_number = 1;  // not in the file
 };
 
 // The events and cursors up to the next section belong to this topic.
@@ -35,6 +37,12 @@ struct Stored {
   std::uint64_t number = 0;
   std::string_view topic;
   Bytes event;  // in the format of a batch
+  EventId id{};
+};
+
+// The newest event of a key, which has outlived the retention. It follows the events of its section.
+struct LastValue {
+  Stored stored;
 };
 
 // It follows the events of a section.
@@ -54,32 +62,43 @@ struct Queued {
   queue::Message message;
 };
 
-using Record = std::variant<Rule, Declaration, Section, Stored, LastNumber, Cursor, Queued>;
+// The last record.
+struct Summary {
+  std::uint64_t began_us = 0, missing = 0;
+};
 
-[[nodiscard]] inline std::string file_in(const std::string& folder) { return folder + "/overlay.backup"; }
-// Refuses to replace a file that is neither empty nor of this format. Returns its path after symbolic links.
-[[nodiscard]] Result<std::string> file_target(const std::string& path);
+using Record =
+    std::variant<Rule, Declaration, Section, Stored, LastNumber, Cursor, Queued, LastValue, Summary>;
 
-// The file gets its name when it is complete and on disk.
+void encode_record(const Record& record, queue::Buffer& buffer);
+// The result has views into the bytes.
+[[nodiscard]] std::optional<Record> decode_record(Bytes encoded);
+
+// Errors: the first one of the sink.
 class FileWriter {
  public:
-  explicit FileWriter(std::string path);
+  explicit FileWriter(ByteSink sink);
   void add(const Record& record);
-  // Errors: bad_config.
+  [[nodiscard]] const Result<void>& state() const { return out_.state(); }
   [[nodiscard]] Result<void> finish();
 
  private:
-  void flush();
+  void write_encoded();
 
-  const std::string path_;
-  NewFile file_;
-  queue::Buffer waiting_;
-  TopicFileDigest digest_;
+  TopicFileOutput out_;
+  queue::Buffer encoded_;
+};
+
+// The offsets of consecutive records.
+struct Extent {
+  std::uint64_t begin = 0, end = 0;
 };
 
 // Reads an untrusted file with the memory of one record, and returns its digest. The digest is checked last.
 // Errors: bad_config, and those of `on_record`.
-using OnRecord = std::function<Result<void>(const Record&)>;
-[[nodiscard]] Result<Digest> read_file(const std::string& path, const OnRecord& on_record);
+using OnRecord = std::function<Result<void>(const Record&, Extent)>;
+[[nodiscard]] Result<Digest> read_file(const InputFile& file, const OnRecord& on_record);
+// Reads a part of a checked file again.
+[[nodiscard]] Result<void> read_extent(const InputFile& file, Extent extent, const OnRecord& on_record);
 
 }  // namespace boato::backup

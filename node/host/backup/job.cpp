@@ -1,48 +1,72 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/job.hpp"
 
+#include "node/host/api/catalog_wait.hpp"
+#include "node/host/api/history_scan.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "overlay/membership/placement_rule.hpp"
 
 #include <algorithm>
-#include <thread>
 
 namespace boato::backup {
+namespace {
+
+Declaration declaration_in(const TopicRecord& record) {
+  Declaration declaration{record.name, record.tag, record.contract, record.first_number};
+  declaration.contract.place = placement_of(record);
+  return declaration;
+}
+
+}  // namespace
 
 Result<void> Job::report() const {
   if (progress && !progress(totals)) return Error{Errc::closed, "the transfer was cancelled"};
-  return {};
+  return output ? output->state() : Result<void>{};
 }
 
 Result<std::vector<Declaration>> declarations_of(Peer& peer) {
+  if (const auto known = await_whole_catalog(peer); !known) return known.error();
   const PeerImpl& impl = PeerAccess::impl(peer);
   std::vector<Declaration> found;
-  std::optional<Error> trouble;
+  std::string unknown;
   const auto look = [&] {
-    const PeerCore& core = impl.host->core();
-    found.clear();
-    trouble.reset();
-    if (!core.settled()) trouble = Error{Errc::timeout, "this peer has not learned its overlay's topics yet"};
-    core.directory().each([&](const TopicRecord& record) {
-      if (!record.understood())
-        trouble = Error{Errc::not_allowed, "the contract of " + record.name + " needs a later release"};
-      if (record.implicit) return;
-      found.push_back({record.name, record.tag, record.contract});
-      found.back().contract.place = placement_of(record);
+    const Directory& directory = impl.host->core().directory();
+    directory.each([&](const TopicRecord& record) {
+      if (!record.understood()) unknown = record.name;
+      if (!record.implicit && directory.find(record.name) == &record) found.push_back(declaration_in(record));
     });
   };
-  for (const auto until = std::chrono::steady_clock::now() + stall_max / 3;;) {
-    if (!impl.common->inbox.call(look)) return Error{Errc::closed, "the peer is closed"};
-    if (!trouble) break;
-    if (std::chrono::steady_clock::now() >= until) return *trouble;
-    std::this_thread::sleep_for(std::chrono::milliseconds{20});
-  }
-  // A domain precedes its topics, and a prefix topic takes no name that is declared before it.
-  std::ranges::sort(found, {}, [](const Declaration& one) {
-    return std::tuple{!one.contract.domain.empty(), one.name.ends_with('#'), std::string_view{one.name}};
+  if (!impl.common->inbox.call(look)) return Error{Errc::closed, "the peer is closed"};
+  if (!unknown.empty())
+    return Error{Errc::not_allowed, "the contract of " + unknown + " needs a later release"};
+  std::ranges::sort(found, {}, &Declaration::name);
+  return found;
+}
+
+std::optional<Declaration> declaration_of(Peer& peer, std::string_view name) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  std::optional<Declaration> found;
+  impl.common->inbox.call([&] {
+    if (const TopicRecord* record = impl.host->core().directory().find(name); record && !record->implicit)
+      found = declaration_in(*record);
   });
   return found;
+}
+
+bool was_removed(Peer& peer, const Declaration& declaration) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  return impl.common->inbox
+      .call([&] { return impl.host->core().directory().find_removed(declaration.tag) != nullptr; })
+      .value_or(false);
+}
+
+// A peer that subscribes to a total order in memory can read it again only by number.
+Result<void> scan_topic(Peer& peer, const Declaration& topic,
+                        const std::function<Result<void>(const Item&)>& on_item, std::uint64_t first_number) {
+  const Start from = wire::is_total(topic.contract.order) ? Start::number(first_number) : Start::beginning();
+  const auto read = scan_history(peer, topic.name, {.stall_max = stall_max, .from = from}, on_item);
+  return read ? read : error_in(topic.name, read.error());
 }
 
 bool has_history(const Contract& contract) {

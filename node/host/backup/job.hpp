@@ -20,18 +20,26 @@ struct Job {
   Peer& peer;
   BackupProgress progress;
   BackupTotals totals{};
+  const FileWriter* output = nullptr;
 
-  // Errors: closed, if the caller wants to stop.
+  // Errors: closed, if the caller wants to stop; those of the output.
   [[nodiscard]] Result<void> report() const;
 };
 
-// The declared topics and queues, once the peer knows those of its overlay. Errors: timeout, not_allowed.
+// All declared topics and queues of the overlay. Errors: no_quorum, timeout, not_allowed.
 [[nodiscard]] Result<std::vector<Declaration>> declarations_of(Peer& peer);
+// It asks no other peer.
+[[nodiscard]] std::optional<Declaration> declaration_of(Peer& peer, std::string_view name);
+[[nodiscard]] bool was_removed(Peer& peer, const Declaration& declaration);
 [[nodiscard]] inline bool is_queue(const Declaration& declaration) {
   return declaration.name.starts_with(queue_topics);
 }
 // Whether its events can be read again.
 [[nodiscard]] bool has_history(const Contract& contract);
+// Passes on the retained events and their gaps.
+[[nodiscard]] Result<void> scan_topic(Peer& peer, const Declaration& topic,
+                                      const std::function<Result<void>(const Item&)>& on_item,
+                                      std::uint64_t first_number = 1);
 [[nodiscard]] Result<LogBounds> bounds_of(Peer& peer, std::string_view topic);
 // The same error with the topic's name in front.
 [[nodiscard]] Error error_in(std::string_view topic, const Error& error);

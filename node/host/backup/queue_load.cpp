@@ -24,8 +24,8 @@ Result<void> QueueLoad::add(std::string_view name, const Queued& queued) {
   const queue::Buffer put = queue::encode(
       queue::Put{queued.message, queued.delay, queued.ttl, {}, {origin_, 1, ++job_.totals.messages}});
   const PublishOptions options{.content_type = queue::operation_type, .room_within = stall_max};
-  const std::size_t envelope = put.size() - queued.message.view().payload.size();
-  if (auto sent = window_.add(TopicAccess::put(handle.topic(), put, options, true, envelope, nullptr)); !sent)
+  if (auto sent = window_.add(TopicAccess::put(handle.topic(), put, options, true, put.size(), nullptr));
+      !sent)
     return error_in(name, sent.error());
   return job_.report();
 }

@@ -24,41 +24,62 @@ Duration rest_of(const std::map<std::uint64_t, queue::Countdown>& countdowns, st
 
 // All cuts precede one instant, and all goals follow it. A message that was in a queue at that instant is in
 // its cut, or was put afterwards. In that case it is new, or was forwarded before the goal.
-Result<void> QueueScan::run(Job& job, std::span<const Declaration> queues, const std::string& spool_folder,
-                            const OnMessage& on_message) {
-  auto spool = Spool::open(spool_folder);
-  if (!spool) return spool.error();
-  std::deque<QueueScan> scans;
-  for (const Declaration& queue : queues)
-    if (const auto settings = queue::settings_of(queue.contract))
-      scans.emplace_back(job, queue, *settings, *spool);
-  for (int attempt = 0; !std::ranges::all_of(scans, &QueueScan::is_cut_); ++attempt) {
+Result<QueueScan::Intakes> QueueScan::run(Job& job, std::span<const Declaration> queues, Spool& spool,
+                                          const OnMessage& on_message, const FindNew& find_new) {
+  std::list<QueueScan> scans;
+  const auto read_also = [&](std::span<const Declaration> more) -> Result<void> {
+    for (const Declaration& queue : more) {
+      const auto settings = queue::settings_of(queue.contract);
+      if (!settings)
+        return Error{Errc::not_allowed, "the options of " + queue.name + " need a later release"};
+      if (!was_removed(job.peer, queue)) scans.emplace_back(job, queue, *settings, spool);
+    }
+    return read_all(job, scans);
+  };
+  for (int attempt = 0; attempt == 0 || !std::ranges::all_of(scans, &QueueScan::is_cut_); ++attempt) {
     if (attempt == cut_attempts_max)
       return Error{Errc::timeout, "the logs of the queues are trimmed faster than they can be read"};
-    if (auto read = read_all(job, scans); !read) return read;
+    if (const auto read = read_also(std::exchange(queues, {})); !read) return read.error();
     for (QueueScan& scan : scans) scan.cut();
-    if (scans.size() == 1) break;
+    if (!find_new || scans.empty()) break;
+    const auto created = find_new();
+    if (const auto read = created ? read_also(*created) : created.error(); !read) return read.error();
     for (QueueScan& scan : scans)
-      if (auto aimed = scan.aim_at_end(); !aimed) return aimed;
-    if (auto read = read_all(job, scans); !read) return read;
+      if (std::ranges::count(*created, scan.topic_.tag, &Declaration::tag) > 0) scan.cut();
+    if (const auto read = read_to_ends(job, scans); !read) return read.error();
   }
   for (QueueScan& scan : scans) scan.subscription_ = {};
-  for (QueueScan& scan : scans)
-    if (auto handed = scan.hand_out(on_message); !handed) return handed;
-  return {};
+  Intakes intakes;
+  for (; !scans.empty(); scans.pop_front()) {
+    if (const auto handed = scans.front().hand_out(on_message); !handed) return handed.error();
+    intakes[scans.front().topic_.name] = scans.front().follower_.state().origins();
+  }
+  return intakes;
 }
 
-Result<void> QueueScan::read_all(Job& job, std::deque<QueueScan>& scans) {
+Result<void> QueueScan::read_to_ends(Job& job, std::list<QueueScan>& scans) {
+  if (scans.size() == 1) return {};
+  for (QueueScan& scan : scans)
+    if (auto aimed = scan.aim_at_end(); !aimed && !was_removed(job.peer, scan.topic_)) return aimed;
+  return read_all(job, scans);
+}
+
+Result<void> QueueScan::read_all(Job& job, std::list<QueueScan>& scans) {
   for (auto until = std::chrono::steady_clock::now() + stall_max;;) {
     const auto behind = std::ranges::find_if_not(scans, &QueueScan::arrived);
     if (behind == scans.end()) return {};
     if (std::chrono::steady_clock::now() >= until)
-      return Error{Errc::timeout, "the replicas did not send the log of " + behind->topic_ + " in time"};
+      return Error{Errc::timeout, "the replicas did not send the log of " + behind->topic_.name + " in time"};
     bool any = false;
-    for (QueueScan& scan : scans) {
-      const bool awaited = !scan.arrived();
-      const auto moved = scan.step();
-      if (!moved) return error_in(scan.topic_, moved.error());
+    for (auto following = scans.begin(); following != scans.end();) {
+      const auto scan = following++;
+      const bool awaited = !scan->arrived();
+      const auto moved = scan->step();
+      if (!moved) {
+        if (!was_removed(job.peer, scan->topic_)) return error_in(scan->topic_.name, moved.error());
+        scans.erase(scan);
+        continue;
+      }
       any = any || *moved;
       if (*moved && awaited) until = std::chrono::steady_clock::now() + stall_max;
     }
@@ -69,8 +90,9 @@ Result<void> QueueScan::read_all(Job& job, std::deque<QueueScan>& scans) {
 
 Result<bool> QueueScan::step() {
   if (const auto from = follower_.read_from()) {
-    auto opened = job_.peer.subscribe(topic_, {.from = *from > 1 ? Start::number(*from) : Start::beginning(),
-                                               .queue_bytes_max = scan_buffer_bytes});
+    auto opened =
+        job_.peer.subscribe(topic_.name, {.from = *from > 1 ? Start::number(*from) : Start::beginning(),
+                                          .queue_bytes_max = scan_buffer_bytes});
     if (!opened) return opened.error();
     subscription_ = std::move(*opened);
     follower_.on_reading();
@@ -134,8 +156,9 @@ void QueueScan::cut() {
     if (name == queue::discarding_target) continue;
     const std::string& target =
         *targets_
-             .insert(name == queue::default_target ? queue::default_dead_letter_queue(queue::name_of(topic_))
-                                                   : name)
+             .insert(name == queue::default_target
+                         ? queue::default_dead_letter_queue(queue::name_of(topic_.name))
+                         : name)
              .first;
     for (const queue::Forward& forward : outbox.entries)
       if (forward.at.position != 0) wanted_.push_back({forward, &target});
@@ -143,21 +166,22 @@ void QueueScan::cut() {
 }
 
 Result<void> QueueScan::aim_at_end() {
-  const auto bounds = bounds_of(job_.peer, topic_);
+  const auto bounds = bounds_of(job_.peer, topic_.name);
   if (!bounds) return bounds.error();
   goal_ = bounds->last;
   return {};
 }
 
 Result<void> QueueScan::hand_out(const OnMessage& on_message) {
-  const std::string name = queue::name_of(topic_);
+  const std::string name = queue::name_of(topic_.name);
   for (const auto& [forward, target, delay, ttl] : wanted_) {
     const auto carrier = std::ranges::lower_bound(carriers_, forward.at.position, {}, &Carrier::position);
     if (carrier == carriers_.end() || carrier->position != forward.at.position) {
       ++job_.totals.missing;
       continue;
     }
-    const auto event = spool_.read(carrier->place);
+    std::uint64_t offset = carrier->offset;
+    const auto event = spool_.read(offset);
     if (!event) return event.error();
     queue::Message message =
         queue::message_at(*event, forward.at, forward.number).value_or(queue::Message{*event});

@@ -6,26 +6,33 @@
 #include "node/host/backup/spool.hpp"
 #include "overlay/queue/log_follower.hpp"
 
+#include <list>
+
 namespace boato::backup {
 
 class QueueScan {
  public:
   using OnMessage = std::function<Result<void>(const Queued&)>;
 
+  using FindNew = std::function<Result<std::vector<Declaration>>()>;
+  // The queues that were read, by topic, and what each of them has had from its binding.
+  using Intakes = std::map<std::string, queue::Origins>;
+
   // Reads the queues until it has a consistent cut: a message that moves between them is in at least one.
   // Calls `on_message` for each message, and for each one that a queue still owes to another. The payloads
-  // wait in `spool_folder` meanwhile.
-  [[nodiscard]] static Result<void> run(Job& job, std::span<const Declaration> queues,
-                                        const std::string& spool_folder, const OnMessage& on_message);
+  // wait in the spool meanwhile. `find_new` may be empty. It names the queues that were created during the
+  // cut.
+  [[nodiscard]] static Result<Intakes> run(Job& job, std::span<const Declaration> queues, Spool& spool,
+                                           const OnMessage& on_message, const FindNew& find_new = {});
 
-  QueueScan(Job& job, const Declaration& queue, const queue::Settings& settings, Spool& spool)
-      : job_{job}, topic_{queue.name}, spool_{spool}, follower_{settings, 0} {}
+  QueueScan(Job& job, Declaration queue, const queue::Settings& settings, Spool& spool)
+      : job_{job}, topic_{std::move(queue)}, spool_{spool}, follower_{settings, 0} {}
 
  private:
   // An event of the log that carries a message.
   struct Carrier {
     std::uint64_t position = 0, generation = 0;
-    Spool::Place place;
+    std::uint64_t offset = 0;  // in the spool
   };
   struct Wanted {
     queue::Forward message;
@@ -33,7 +40,8 @@ class QueueScan {
     Duration delay{}, ttl{};
   };
 
-  [[nodiscard]] static Result<void> read_all(Job& job, std::deque<QueueScan>& scans);
+  [[nodiscard]] static Result<void> read_all(Job& job, std::list<QueueScan>& scans);
+  [[nodiscard]] static Result<void> read_to_ends(Job& job, std::list<QueueScan>& scans);
   // Returns whether it has read something.
   [[nodiscard]] Result<bool> step();
   [[nodiscard]] Result<void> on_item(const Item& item);
@@ -45,7 +53,7 @@ class QueueScan {
   [[nodiscard]] Result<void> hand_out(const OnMessage& on_message);
 
   Job& job_;
-  const std::string topic_;
+  const Declaration topic_;
   Spool& spool_;
   queue::LogFollower follower_;
   Subscription subscription_;

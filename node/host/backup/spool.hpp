@@ -1,40 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-// A file without a name for bytes that may be needed again soon.
+// A file without a name for bytes that may be needed again soon. All errors are bad_config.
 #pragma once
 
 #include <boato/result.hpp>
 
-#include "overlay/queue/codec.hpp"
+#include "node/util/file_handle.hpp"
+#include "overlay/base/crypto.hpp"
 
-#include <cstdio>
-#include <memory>
 #include <string>
 
 namespace boato::backup {
 
 class Spool {
  public:
-  struct Place {
-    std::uint64_t offset = 0, size = 0;
-  };
+  explicit Spool(FileHandle file);
 
-  // Errors of all functions: bad_config.
-  [[nodiscard]] static Result<Spool> open(const std::string& folder);
-  [[nodiscard]] Result<Place> add(Bytes bytes);
-  // The view holds until the next call.
-  [[nodiscard]] Result<Bytes> read(Place place);
+  // Returns the offset of the new entry. The first one is 0.
+  [[nodiscard]] Result<std::uint64_t> add(Bytes entry);
+  // Moves the offset to the next entry. The view holds until the next call.
+  [[nodiscard]] Result<Bytes> read(std::uint64_t& offset);
+  [[nodiscard]] std::uint64_t size() const { return written_ + waiting_.size(); }
+  void clear();
 
  private:
-  struct Close {
-    void operator()(std::FILE* file) const { static_cast<void>(std::fclose(file)); }
-  };
+  [[nodiscard]] bool flush();
+  [[nodiscard]] bool load(std::uint64_t& offset, std::size_t count);
+  [[nodiscard]] Digest checksum(Bytes entry) const;
 
-  [[nodiscard]] Error failure() const;
-
-  std::string folder_;
-  std::unique_ptr<std::FILE, Close> file_;
-  std::uint64_t size_ = 0;
-  queue::Buffer buffer_;
+  FileHandle file_;
+  Digest key_;  // A client may own the file, so each entry has a keyed checksum.
+  std::uint64_t written_ = 0;
+  std::string waiting_, loaded_;
 };
 
 }  // namespace boato::backup

@@ -3,6 +3,7 @@
 
 #include <boato/compaction.hpp>
 
+#include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/host/base/clock.hpp"
@@ -21,7 +22,42 @@ constexpr std::size_t open_names_max = 1024;
 
 }  // namespace
 
+// Peers of release 0.3.0 cannot use a log that begins later, so a few numbers are filled instead.
+std::uint64_t first_number_for(const TopicContents& contents) {
+  constexpr std::uint64_t fillers_max = 4096;
+  if (is_compacted(contents.declaration.contract))
+    return contents.last_number > contents.events.count + fillers_max ? contents.last_number + 1 : 1;
+  const std::uint64_t first = contents.first_number > 0 ? contents.first_number : contents.last_number;
+  return first > fillers_max ? first : 1;
+}
+
+// The last values go first and in batches of their own, so that the retention takes them first.
+Result<void> TopicLoad::run(const InputFile& file, const RenameCursor& rename) {
+  const auto load_value = [&](const Record& record, Extent) {
+    const auto* value = std::get_if<LastValue>(&record);
+    last_values_ += value ? 1U : 0U;
+    return value ? add(value->stored) : Result<void>{};
+  };
+  const auto load = [&](const Record& record, Extent) -> Result<void> {
+    if (const auto* stored = std::get_if<Stored>(&record)) return add(*stored);
+    if (const auto* last = std::get_if<LastNumber>(&record))
+      return checkpoint_ ? checkpoint_->finish(last->number) : fill_upto(last->number);
+    const auto* cursor = std::get_if<Cursor>(&record);
+    const std::string name = cursor ? rename(cursor->name) : "";
+    return name.empty() ? Result<void>{} : set_cursor(name, cursor->next);
+  };
+  Result<void> done = begin();
+  if (done) done = read_extent(file, contents_.last_values, load_value);
+  if (done) done = window_.drain();
+  if (done) done = read_extent(file, contents_.section, load);
+  return done ? finish() : done;
+}
+
 Result<void> TopicLoad::begin() {
+  const auto declared = declaration_of(job_.peer, topic_.name());
+  if (!declared) return Error{Errc::conflict, "the topic was removed during the restore"};
+  count_ = declared->first_number - 1;
+  if (count_ > 0 && is_compacted(topic_.contract())) checkpoint_.emplace(job_.peer, topic_);
   return topic_.contract().hold == Hold::cursors ? create_cursor(holding_cursor, Start::beginning())
                                                  : Result<void>{};
 }
@@ -30,12 +66,18 @@ Result<const Topic*> TopicLoad::topic_named(std::string_view name) {
   if (name.empty()) return &topic_;
   if (const auto known = others_.find(name); known != others_.end()) return &known->second;
   if (others_.size() >= open_names_max) others_.clear();
+  if (!topic_.name().ends_with('#') && !contents_.members.contains(name) &&
+      !removed_members_.contains(std::string{name})) {
+    if (is_known_name(job_.peer, name)) return &topic_;
+    removed_members_.emplace(name);
+  }
   auto opened = open_any_topic(job_.peer, name, Contract{.domain = topic_.name()});
   if (!opened) return opened.error();
   return &others_.emplace(name, std::move(*opened)).first->second;
 }
 
-Result<void> TopicLoad::publish(const Topic& topic, const wire::EventView& event, std::uint64_t keep_from) {
+Result<void> TopicLoad::publish(const Topic& topic, const wire::EventView& event, std::uint64_t keep_from,
+                                const EventId& origin) {
   PublishOptions options{.room_within = stall_max, .keep_from = keep_from};
   wire::EventExt ext;
   if (!wire::decode_attributes(event.attributes, options.attributes) || !wire::decode_ext(event.ext, ext))
@@ -43,7 +85,24 @@ Result<void> TopicLoad::publish(const Topic& topic, const wire::EventView& event
   options.key = text(ext.key);
   options.content_type = ext.content_type;
   const bool for_some = (event.flags & wire::event_for_some) != 0;
-  auto sent = TopicAccess::republish(topic, event, options, for_some ? ext.target : Bytes{});
+  if (&topic == &topic_ && topic_.contract().hold == Hold::checkpoint && ext.keep_from <= count_ + 1)
+    options.keep_from = std::max(keep_from, ext.keep_from);
+  std::string origin_text;
+  if (origin.seq > 0 &&
+      std::ranges::count(options.attributes, std::string_view{"$origin"}, &Attribute::name) == 0) {
+    origin_text = to_text(origin.publisher) + ':' + std::to_string(origin.incarnation) + ':' +
+                  std::to_string(origin.seq);
+    options.attributes.push_back({"$origin", std::string_view{origin_text}});
+  }
+  const auto send = [&] {
+    return TopicAccess::republish(topic, event, options, for_some ? ext.target : Bytes{});
+  };
+  auto sent = send();
+  if (!sent && sent.error().code == Errc::too_large && !origin_text.empty()) {
+    options.attributes.pop_back();
+    ++without_origin_;
+    sent = send();
+  }
   if (sent) last_ = *sent;
   ++count_;
   if (const auto reported = job_.report(); !reported) return reported;
@@ -65,21 +124,27 @@ Result<void> TopicLoad::fill_upto(std::uint64_t number) {
     filler.flags = wire::event_for_some;
     filler.ext = Bytes{ext}.first(*wire::encode_ext({{}, {}, {}, target_nobody()}, ext));
   }
-  while (count_ < number)
-    if (auto sent = publish(**topic, filler, 0); !sent) return sent;
-  return {};
+  // Fillers that share a batch with events would count towards the limits of the retention.
+  const bool is_limited = topic_.contract().retain_count > 0 || topic_.contract().retain_bytes > 0;
+  Result<void> done = is_limited ? window_.drain() : Result<void>{};
+  while (done && count_ < number) done = publish(**topic, filler, 0);
+  return done && is_limited ? window_.drain() : done;
 }
 
 Result<void> TopicLoad::add(const Stored& stored) {
+  ++job_.totals.events;
+  if (checkpoint_) {
+    const auto added = checkpoint_->add(stored);
+    return added ? job_.report() : added;
+  }
   if (stored.number > 0)
     if (auto filled = fill_upto(stored.number - 1); !filled) return filled;
   const auto topic = topic_named(stored.topic);
   if (!topic) return topic.error();
   const bool trims = !std::exchange(has_events_, true) && topic_.contract().hold == Hold::checkpoint &&
-                     !is_compacted(topic_.contract());
-  ++job_.totals.events;
-  return publish(**topic, queue::Message{stored.event}.view(),
-                 trims && stored.number > 1 ? stored.number : 0);
+                     !is_compacted(topic_.contract()) && *topic == &topic_;
+  return publish(**topic, queue::Message{stored.event}.view(), trims && stored.number > 1 ? stored.number : 0,
+                 stored.id);
 }
 
 Result<void> TopicLoad::confirm() {
@@ -134,7 +199,7 @@ Result<void> TopicLoad::create_cursor(const std::string& name, Start from) {
 // Without a total order, the events are the last ones of this peer's stream.
 Result<void> TopicLoad::set_cursor(const std::string& name, std::uint64_t next) {
   if (auto confirmed = confirm(); !confirmed) return confirmed;
-  const std::uint64_t left = count_ + 1 - std::min(next, count_ + 1);
+  const std::uint64_t left = count_ + 1 - std::min(next + last_values_, count_ + 1);
   Start from = Start::number(next);
   if (!wire::is_total(topic_.contract().order)) {
     if (wire::is_decided(topic_.contract()))
@@ -148,6 +213,8 @@ Result<void> TopicLoad::set_cursor(const std::string& name, std::uint64_t next) 
 
 Result<void> TopicLoad::finish() {
   if (auto confirmed = confirm(); !confirmed) return confirmed;
+  for (const std::string& name : removed_members_)
+    if (auto removed = job_.peer.remove_topic(name); !removed) return removed;
   return topic_.contract().hold == Hold::cursors ? job_.peer.forget(topic_.name(), holding_cursor)
                                                  : Result<void>{};
 }

@@ -25,6 +25,8 @@ class NewFile {
   void write(std::string_view bytes);
   [[nodiscard]] bool create();  // fails with EEXIST if the name is taken
   [[nodiscard]] bool replace();
+  [[nodiscard]] int error() const { return error_; }
+  void add_to_name(std::string_view suffix) { path_ += suffix; }
 
  private:
   [[nodiscard]] bool sync();

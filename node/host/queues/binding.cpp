@@ -2,6 +2,7 @@
 #include "node/host/queues/binding.hpp"
 
 #include "node/host/delivery/subscription_state.hpp"
+#include "node/host/topics/unfinished_restore.hpp"
 #include "overlay/access/access_table.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
@@ -18,6 +19,17 @@ constexpr std::size_t binding_events_per_turn = 512;
 }  // namespace
 
 std::string binding_cursor(TopicTag queue) { return "queue-" + std::to_string(queue.raw()); }
+
+// The names under a prefix topic are too many for one origin each.
+queue::Origin binding_origin(const Event& event) {
+  const wire::EventView view = EventAccess::batch(event)->view(EventAccess::index(event));
+  const EventId id = event.id();
+  const std::uint64_t name =
+      queue::hash_of(bytes(has_wildcard(event.domain()) ? event.domain() : event.topic()));
+  const std::uint64_t targeted = (view.flags & wire::event_for_some) != 0 ? 1 : 0;
+  return {mix(mix(name ^ ring_place(id.publisher)) + id.incarnation + targeted) | 1, id.seq, id.seq,
+          view.time_us};
+}
 
 std::optional<Binding::Source> Binding::subscribe(Time now, const std::string& pattern, const Start& from,
                                                   bool durable) {
@@ -79,6 +91,13 @@ bool Binding::creator_may_read() const {
   return grant && grant->covers(Right::subscribe, options_.pattern);
 }
 
+// A restored queue gets its old messages before any stored event.
+bool Binding::awaits_restore() const {
+  const TopicRecord* restore = unfinished_restore(core_.directory());
+  const TopicRecord* queue = core_.directory().find(queue_);
+  return restore && queue && queue->created_us > restore->created_us;
+}
+
 void Binding::update_sources(Time now, const queue::Keeper& keeper) {
   update_at_ = now + sources_update_every;
   reads_disk_ = keeper.first() && keeper.serving();
@@ -101,7 +120,7 @@ void Binding::update_sources(Time now, const queue::Keeper& keeper) {
     live_.reset();
   }
   // An ordered topic in memory has a history too. Only the state can say whether the queue has read it.
-  const bool replays = exact && options_.from.kind() != Start::Kind::now;
+  const bool replays = exact && options_.from.kind() != Start::Kind::now && !awaits_restore();
   if (!live_ && needs_live && (!replays || keeper.serving()))
     live_ = subscribe(now, options_.pattern, replays && !bound ? options_.from : Start::now(), false);
   if (!live_ && needs_live) update_at_ = now + sources_update_every / 100;
@@ -112,7 +131,7 @@ void Binding::update_sources(Time now, const queue::Keeper& keeper) {
     return !stays;
   });
   for (const std::string& name : names) {
-    if (!reads_disk_ || stored_.contains(name)) continue;
+    if (!reads_disk_ || stored_.contains(name) || awaits_restore()) continue;
     if (auto source = subscribe(now, name, start_in(name, bound), true))
       stored_.emplace(name, std::move(*source));
   }
@@ -123,10 +142,8 @@ const Binding::TopicFacts& Binding::facts_of(const Event& event) {
   if (facts_.name == event.topic()) return facts_;
   const TopicRecord* carrier = core_.directory().find(event.domain());
   const Contract contract = carrier ? carrier->contract : Contract{};
-  // The names under a prefix topic are too many for one origin each.
   facts_ = {std::string{event.topic()}, contract.durability == Durability::disk,
-            contract.order != Order::none && contract.reliability != Reliability::unreliable,
-            queue::hash_of(bytes(has_wildcard(event.domain()) ? event.domain() : event.topic()))};
+            contract.order != Order::none && contract.reliability != Reliability::unreliable};
   return facts_;
 }
 
@@ -142,9 +159,7 @@ void Binding::feed(Source& source, const Event& event, queue::Keeper& keeper) {
     const EventId id = event.id();
     // Other keepers may not get a targeted event, so their ranges must not cover it.
     const bool targeted = (view.flags & wire::event_for_some) != 0;
-    const std::uint64_t stream =
-        mix(mix(facts.hash ^ ring_place(id.publisher)) + id.incarnation + (targeted ? 1 : 0));
-    queue::Origin origin{stream | 1, id.seq, id.seq, view.time_us};
+    queue::Origin origin = binding_origin(event);
     if (facts.ordered && !targeted) {
       if (source.last_seq.size() >= queue::Origins::origins_max) source.last_seq.clear();
       const std::uint64_t before = std::exchange(source.last_seq[origin.id], id.seq);
@@ -211,7 +226,7 @@ void Binding::drain(Source& source, queue::Keeper& keeper) {
 bool Binding::ready() const {
   if (!reads_disk_ || !std::ranges::all_of(stored_, [](const auto& entry) { return entry.second.ready; }))
     return false;
-  if (!has_wildcard(options_.pattern)) return live_ ? live_->ready : !stored_.empty();
+  if (!has_wildcard(options_.pattern)) return live_ ? live_->ready : !stored_.empty() || awaits_restore();
   bool joined = live_.has_value();
   core_.directory().each([&](const TopicRecord& topic) {
     const TopicRecord* carrier = core_.domains().carrier(topic);

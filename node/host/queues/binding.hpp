@@ -17,6 +17,9 @@ namespace boato {
 // names.
 [[nodiscard]] std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pattern);
 
+// How a queue recognises an event that its binding has already put.
+[[nodiscard]] queue::Origin binding_origin(const Event& event);
+
 class Binding {
  public:
   // `wake` makes the keeper run, and then this binding.
@@ -51,12 +54,12 @@ class Binding {
   struct TopicFacts {
     std::string name;
     bool on_disk = false, ordered = false;
-    std::uint64_t hash = 0;
   };
 
   [[nodiscard]] std::optional<Source> subscribe(Time now, const std::string& pattern, const Start& from,
                                                 bool durable);
   [[nodiscard]] bool creator_may_read() const;
+  [[nodiscard]] bool awaits_restore() const;
   void update_sources(Time now, const queue::Keeper& keeper);
   [[nodiscard]] Start start_in(const std::string& source, bool bound) const;
   void commit(Source& source, queue::Keeper& keeper) const;

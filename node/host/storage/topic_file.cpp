@@ -10,12 +10,10 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <filesystem>
 
 namespace boato {
 namespace {
 
-constexpr const char* unusable_path = "a file name must not be empty or contain NUL";
 constexpr std::string_view magic = "boato-topic-1\n", magic_of_any_version = "boato-topic-";
 // Format 2 appends the hold and the note to the header. Only topics that need it are written in it.
 constexpr std::string_view extended_magic = "boato-topic-2\n";
@@ -40,16 +38,29 @@ bool read_file_head(TopicFileInput& in, bool extended, TopicFileHead& head) {
 
 }  // namespace
 
-Bytes TopicFileInput::take(std::size_t size) {
-  field_.clear();
-  while (field_.size() < size && file_) {  // a length alone allocates no more than one block
-    const std::size_t have = field_.size(), more = std::min(block_bytes, size - have);
-    field_.resize(have + more);
-    file_.read(field_.data() + have, static_cast<std::streamsize>(more));
+// A length alone allocates no more than one read.
+bool TopicFileInput::fill(std::size_t size) {
+  constexpr std::size_t read_bytes = std::size_t{64} << 10;
+  while (buffer_.size() - taken_ < size) {
+    buffer_.erase(0, std::exchange(taken_, 0));
+    const std::size_t have = buffer_.size();
+    buffer_.resize(have + read_bytes);
+    const ssize_t got = ::pread(fd_, buffer_.data() + have, read_bytes, static_cast<off_t>(offset_ + have));
+    if (got < 0 && errno != EINTR) error_ = errno;
+    buffer_.resize(have + static_cast<std::size_t>(std::max<ssize_t>(got, 0)));
+    if (got == 0 || error_ != 0) return false;
   }
-  if (!file_) return {};
-  digest.add(bytes(field_));
-  return bytes(field_);
+  return true;
+}
+
+Bytes TopicFileInput::take(std::size_t size) {
+  ok_ = ok_ && fill(size);
+  if (!ok_) return {};
+  const Bytes field = bytes(buffer_).subspan(taken_, size);
+  taken_ += size;
+  offset_ += size;
+  if (digests_) digest.add(field);
+  return field;
 }
 
 void TopicFileDigest::add(Bytes bytes) {
@@ -68,27 +79,21 @@ Digest TopicFileDigest::finish() {
   return chain_;
 }
 
-Result<std::string> export_target(const std::string& path) {
-  return export_target(path, {magic, extended_magic}, "a topic export");
+void TopicFileOutput::write(Bytes some) {
+  if (!state_) return;
+  digest_.add(some);
+  waiting_ += text(some);
+  if (waiting_.size() < block_bytes) return;
+  state_ = sink_(waiting_);
+  waiting_.clear();
 }
 
-Result<std::string> export_target(const std::string& path, const std::vector<std::string_view>& formats,
-                                  const std::string& kind) {
-  if (path.empty() || path.find('\0') != std::string::npos) return Error{Errc::bad_config, unusable_path};
-  std::error_code error;
-  if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) return path;
-  const std::string target = std::filesystem::canonical(path, error);
-  if (error || !std::filesystem::is_regular_file(target, error))
-    return wrong(path, "exists and is not a regular file: choose another name");
-  TopicFileInput in{target};
-  if (in.read_failed()) return wrong(path, std::string{"exists and cannot be read: "} + std::strerror(errno));
-  if (in.at_end()) return target;
-  if (std::ranges::count(formats, text(in.take(formats.front().size()))) > 0) return target;
-  return wrong(path, "exists and is not " + kind + ": remove it first, or choose another name");
+Result<void> TopicFileOutput::finish() {
+  const Digest digest = digest_.finish();
+  return state_ ? sink_(waiting_ += text(view(digest))) : state_;
 }
 
-TopicFileWriter::TopicFileWriter(std::string path, const TopicFileHead& head)
-    : path_{std::move(path)}, file_{path_} {
+TopicFileWriter::TopicFileWriter(ByteSink sink, const TopicFileHead& head) : out_{std::move(sink)} {
   std::array<std::byte, 1024 + wire::note_bytes_max> room;
   std::array<std::byte, wire::contract_bytes_max> contract_room;
   const Bytes contract = wire::encode_contract(head.contract, contract_room);
@@ -107,44 +112,31 @@ TopicFileWriter::TopicFileWriter(std::string path, const TopicFileHead& head)
     out.be(static_cast<std::uint16_t>(head.contract.note.size()));
     out.bytes(bytes(head.contract.note));
   }
-  write(out.written());
+  out_.write(out.written());
 }
 
-void TopicFileWriter::write(Bytes some) {
-  digest_.add(some);
-  waiting_ += text(some);
-  if (waiting_.size() < block_bytes) return;
-  file_.write(waiting_);
-  waiting_.clear();
-}
-
-void TopicFileWriter::add(Bytes batch) {
+Result<void> TopicFileWriter::add(Bytes batch) {
   std::array<std::byte, 5> head;
   ByteWriter out{head};
   out.be(std::uint8_t{record_batch});
   out.be(static_cast<std::uint32_t>(batch.size()));
-  write(out.written());
-  write(batch);
+  out_.write(out.written());
+  out_.write(batch);
+  return out_.state();
 }
 
 Result<void> TopicFileWriter::finish() {
   const std::array end{std::byte{record_end}};
-  write(end);
-  const Digest digest = digest_.finish();
-  file_.write(waiting_ += text(view(digest)));
-  if (!file_.replace()) return wrong(path_, std::string{"cannot be written: "} + std::strerror(errno));
-  return {};
+  out_.write(end);
+  return out_.finish();
 }
 
-Result<TopicFileHead> read_topic_file(const std::string& path, const OnFileBatch& on_batch) {
-  if (path.empty() || path.find('\0') != std::string::npos) return Error{Errc::bad_config, unusable_path};
-  std::error_code error;
-  if (!std::filesystem::is_regular_file(path, error))
-    return wrong(path, "cannot be read: " + (error ? error.message() : "it is not a regular file"));
-  TopicFileInput in{path};
+Result<TopicFileHead> read_topic_file(const InputFile& file, const OnFileBatch& on_batch) {
+  TopicFileInput in{file};
   const auto refuse = [&](const std::string& why) {
-    if (in.read_failed()) return wrong(path, std::string{"cannot be read: "} + std::strerror(errno));
-    return wrong(path, why);
+    return wrong(file.name, in.read_error() != 0
+                                ? std::string{"cannot be read: "} + std::strerror(in.read_error())
+                                : why);
   };
   const auto damaged = [&](const char* why) {
     return refuse(std::string{"is damaged or truncated: "} + (in.ok() ? why : "it ends too early"));

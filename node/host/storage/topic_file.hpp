@@ -7,12 +7,11 @@
 
 #include <boato/result.hpp>
 
-#include "node/host/base/durable_files.hpp"
+#include "node/host/base/transfer_files.hpp"
 #include "overlay/base/crypto.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <cstdint>
-#include <fstream>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -41,7 +40,9 @@ class TopicFileDigest {
 // Reads the fields of a file and digests them. Beyond the end of the file, all fields are empty.
 class TopicFileInput {
  public:
-  explicit TopicFileInput(const std::string& path) : file_{path, std::ios::binary} {}
+  // It digests only a file that it reads from the start.
+  explicit TopicFileInput(const InputFile& file, std::uint64_t offset = 0)
+      : fd_{file.handle.get()}, offset_{offset}, digests_{offset == 0} {}
 
   // The view holds until the next call.
   Bytes take(std::size_t size);
@@ -49,45 +50,52 @@ class TopicFileInput {
   Number number() {
     return ByteReader{take(sizeof(Number))}.be<Number>();
   }
-  [[nodiscard]] bool ok() const { return !file_.fail(); }
-  [[nodiscard]] bool read_failed() const { return file_.bad() || !file_.is_open(); }
-  [[nodiscard]] bool at_end() { return file_.peek() == std::ifstream::traits_type::eof(); }
+  [[nodiscard]] bool ok() const { return ok_; }
+  [[nodiscard]] int read_error() const { return error_; }
+  [[nodiscard]] bool at_end() { return !fill(1) && error_ == 0; }
+  [[nodiscard]] std::uint64_t offset() const { return offset_; }
 
   TopicFileDigest digest;
 
  private:
-  std::ifstream file_;
-  std::string field_;
+  [[nodiscard]] bool fill(std::size_t size);
+
+  int fd_, error_ = 0;
+  std::uint64_t offset_;
+  std::string buffer_;
+  std::size_t taken_ = 0;  // of the buffer
+  bool digests_, ok_ = true;
 };
 
-// The file that an export to `path` writes, after symbolic links. Errors: bad_config, if that file exists and
-// is neither empty nor an earlier export.
-[[nodiscard]] Result<std::string> export_target(const std::string& path);
-// The same for files that begin with one of `formats`, which have one length. `kind` names such a file.
-[[nodiscard]] Result<std::string> export_target(const std::string& path,
-                                                const std::vector<std::string_view>& formats,
-                                                const std::string& kind);
-
-// Writes beside the file, and gives it its name when all is on disk.
-class TopicFileWriter {
+// Writes a file in blocks, and ends it with its digest. Errors: the first one of the sink.
+class TopicFileOutput {
  public:
-  TopicFileWriter(std::string path, const TopicFileHead& head);
-  void add(Bytes batch);
-  // Errors: bad_config, with what the system says.
+  explicit TopicFileOutput(ByteSink sink) : sink_{std::move(sink)} {}
+  void write(Bytes some);
+  [[nodiscard]] const Result<void>& state() const { return state_; }
   [[nodiscard]] Result<void> finish();
 
  private:
-  void write(Bytes bytes);
-
-  const std::string path_;
-  NewFile file_;
+  ByteSink sink_;
+  Result<void> state_;
   std::string waiting_;
   TopicFileDigest digest_;
+};
+
+// Errors: those of the sink.
+class TopicFileWriter {
+ public:
+  TopicFileWriter(ByteSink sink, const TopicFileHead& head);
+  [[nodiscard]] Result<void> add(Bytes batch);
+  [[nodiscard]] Result<void> finish();
+
+ private:
+  TopicFileOutput out_;
 };
 
 // Reads an untrusted file with the memory of one batch. `on_batch` gets each batch whose signature holds, and
 // may end the reading with an error. The digest is checked last. Errors: bad_config.
 using OnFileBatch = std::function<Result<void>(const wire::BatchView&)>;
-[[nodiscard]] Result<TopicFileHead> read_topic_file(const std::string& path, const OnFileBatch& on_batch);
+[[nodiscard]] Result<TopicFileHead> read_topic_file(const InputFile& file, const OnFileBatch& on_batch);
 
 }  // namespace boato

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/api/catalog_wait.hpp"
+
+#include "node/host/api/calls.hpp"
+#include "node/host/api/peer_impl.hpp"
+#include "overlay/fleet/node_register.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/wire/records.hpp"
+
+namespace boato {
+namespace {
+
+// Both count from the last new record.
+constexpr Duration catalog_stall_max = std::chrono::seconds{15},
+                   catalog_dial_within = std::chrono::seconds{5};
+
+Error catalog_incomplete() {
+  return {Errc::timeout, "this peer has not learned all topics of its overlay in time"};
+}
+
+Result<void> compare_with_neighbour(Host& host, Time since) {
+  constexpr std::size_t asked_max = 3;
+  std::vector<PeerId> others;
+  for (const LinkInfo& link : host.core().links().all())
+    if ((link.flags & wire::flag_guest) == 0 && others.size() < asked_max) others.push_back(link.peer);
+  for (const PeerId& other : others)
+    if (host.core().has_catalog_of(host.now(), other, since)) return {};
+  const bool is_alone = others.empty() && (host.core().self().flags & wire::flag_guest) == 0;
+  return is_alone ? Result<void>{} : catalog_incomplete();
+}
+
+Result<void> compare_with_storage_nodes(Host& host, Time since) {
+  PeerCore& core = host.core();
+  if (!core.knows_nodes() || !core.joined()) return catalog_incomplete();
+  std::vector<PeerId> nodes, absent;
+  for (const auto& [id, node] : core.nodes().all())
+    if (node.is_storage_node() && (id == core.self().id || !core.access().denied(id))) nodes.push_back(id);
+  if (nodes.empty()) return compare_with_neighbour(host, since);
+  std::size_t compared = 0;
+  for (const PeerId& id : nodes) {
+    if (id == core.self().id || core.has_catalog_of(host.now(), id, since))
+      ++compared;
+    else if (!core.links().find(id) && !core.probe_node(host.now(), id))
+      absent.push_back(id);
+  }
+  // A node that has just joined knows nothing itself, so half is enough only if all others are down.
+  if (2 * compared > nodes.size() || (2 * compared == nodes.size() && absent.size() == compared)) return {};
+  if (2 * absent.size() <= nodes.size()) return catalog_incomplete();
+  return Error{Errc::no_quorum,
+               "the list of topics needs half of the storage nodes, and these cannot be reached: " +
+                   core.nodes().names_of(absent)};
+}
+
+ApiCall<void> catalog_call(PeerCommon& peer, bool needs_storage_nodes) {
+  Host& host = *peer.host;
+  const Directory& directory = host.core().directory();
+  if (!needs_storage_nodes && (host.core().self().flags & wire::flag_guest) == 0 &&
+      !directory.is_catching_up())
+    co_return {};
+  const Time since = host.now();
+  Time grown_at = since;
+  for (std::size_t records = 0;; records = std::max(records, directory.size())) {
+    const auto compared =
+        (needs_storage_nodes ? compare_with_storage_nodes : compare_with_neighbour)(host, since);
+    if (compared || host.now() - grown_at >
+                        (compared.error().code == Errc::no_quorum ? catalog_dial_within : catalog_stall_max))
+      co_return compared;
+    const Time again = host.now() + std::chrono::milliseconds{5};
+    co_await host.calls().sleep_until(again);
+    if (directory.size() > records) grown_at = host.now();
+  }
+}
+
+}  // namespace
+
+Result<void> await_whole_catalog(const Peer& peer) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  return await_call(common, catalog_call(common, true));
+}
+
+Result<void> await_catalog(const Peer& peer) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  return await_call(common, catalog_call(common, false));
+}
+
+}  // namespace boato

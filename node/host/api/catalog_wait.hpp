@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// Waits until a peer's lists of topics and access rules are complete. Any thread but the loop's.
+#pragma once
+
+#include <boato/peer.hpp>
+
+namespace boato {
+
+// For a backup or a restore. A majority of the storage nodes creates each topic with replicas, so the call
+// compares with at least half of them. Errors: no_quorum, timeout, closed.
+[[nodiscard]] Result<void> await_whole_catalog(const Peer& peer);
+// For a listing, which must also work in a minority. A guest, or a peer that still catches up, compares with
+// one other peer. Errors: timeout, closed.
+[[nodiscard]] Result<void> await_catalog(const Peer& peer);
+
+}  // namespace boato

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+#pragma once
+
+#include "node/host/api/catalog_wait.hpp"
+#include "node/server/request_fields.hpp"
+
+namespace boato {
+
+// Delays a request that lists topics or queues until its list is complete. Errors: timeout, closed.
+[[nodiscard]] inline Result<void> prepare_listing(const Peer& peer, const Json& request) {
+  const std::string verb = text_in(request, "do");
+  const bool lists = verb == "topics" || verb == "health" || verb == "overlay" ||
+                     (verb == "queue" && text_in(request, "action") == "list");
+  return lists ? await_catalog(peer) : Result<void>{};
+}
+
+}  // namespace boato
