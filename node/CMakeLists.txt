@@ -13,6 +13,7 @@ set(host_sources
   host/access/own_rights.cpp
   host/api/access.cpp
   host/api/administration.cpp
+  host/api/catalog_wait.cpp
   host/api/device.cpp
   host/api/name_calls.cpp
   host/api/nodes.cpp
@@ -50,10 +51,15 @@ set(host_sources
   host/api/transfer.cpp
   host/backup/back_up.cpp
   host/backup/backup_file.cpp
+  host/backup/binding_cut.cpp
+  host/backup/checkpoint_load.cpp
+  host/backup/contents.cpp
   host/backup/job.cpp
   host/backup/queue_load.cpp
   host/backup/queue_scan.cpp
   host/backup/restore.cpp
+  host/backup/restore_checks.cpp
+  host/backup/restore_journal.cpp
   host/backup/spool.cpp
   host/backup/topic_dump.cpp
   host/backup/topic_load.cpp
@@ -63,6 +69,7 @@ set(host_sources
   host/base/loop_lender.cpp
   host/base/pending_calls.cpp
   host/base/stand_in.cpp
+  host/base/transfer_files.cpp
   host/config/admission.cpp
   host/config/identity_file.cpp
   host/config/invited_peer.cpp
@@ -218,6 +225,7 @@ set(control_sources
   server/node_requests.cpp
   server/node_status.cpp
   server/partitions.cpp
+  server/passed_files.cpp
   server/payload_parts.cpp
   server/peer_names.cpp
   server/publish_request.cpp
@@ -244,6 +252,7 @@ set(program_sources
   cli/guest_state.cpp
   cli/host_setup.cpp
   cli/invitation.cpp
+  cli/invitation_list.cpp
   cli/job_pool.cpp
   cli/messaging.cpp
   cli/messaging_options.cpp
@@ -256,6 +265,7 @@ set(program_sources
   cli/status_summary.cpp
   cli/store_rescue.cpp
   cli/table.cpp
+  cli/transfer_file.cpp
   commands/access_command.cpp
   commands/completion_command.cpp
   commands/config_check.cpp

@@ -46,6 +46,7 @@ target_sources(boato PRIVATE
   membership/amendments.cpp
   membership/dialer.cpp
   membership/directory.cpp
+  membership/directory_check.cpp
   membership/directory_merge.cpp
   membership/directory_spread.cpp
   membership/domains.cpp

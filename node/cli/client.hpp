@@ -48,6 +48,7 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
+  [[nodiscard]] int socket() const { return socket_.get(); }
   [[nodiscard]] bool is_guest() const { return hub_ != nullptr; }
 
   std::int64_t request(Json request);  // gives it the next id, and queues it

@@ -36,7 +36,7 @@ bool ClientConnection::step() {
 
 bool ClientConnection::receive() {
   std::array<char, 65536> buffer;
-  const ssize_t got = ::recv(socket_.get(), buffer.data(), buffer.size(), MSG_DONTWAIT);
+  const ssize_t got = session_.passed_files().receive(socket_.get(), buffer);
   if (got > 0) input_.append(buffer.data(), static_cast<std::size_t>(got));
   if (got != 0) return got > 0 || errno == EAGAIN || errno == EINTR;
   // Clients keep the connection open until they have their answers.

@@ -8,6 +8,7 @@
 #include "node/server/admin_requests.hpp"
 #include "node/server/device_requests.hpp"
 #include "node/server/health_requests.hpp"
+#include "node/server/listing_requests.hpp"
 #include "node/server/key_value_requests.hpp"
 #include "node/server/log_requests.hpp"
 #include "node/server/node_requests.hpp"
@@ -78,8 +79,9 @@ void Session::on_request(Id id, const Json& request) {
   const std::string verb = text_in(request, "do");
   if (foreign_ && request.contains("file"))
     return refuse(id, Error{Errc::not_allowed,
-                            "the node would use the file with its own rights: run the command as the "
-                            "node's user, or as a guest with --join"});
+                            "the node would use the file with its own rights: use the command "
+                            "'boato', which opens the file itself"});
+  if (const auto known = prepare_listing(hub_.peer(), request); !known) return refuse(id, known.error());
   if (verb == "transfer") return transfers_.on_request(id, request);
   if (verb == "sub") return on_sub(id, request);
   if (verb == "topic") return on_topic(id, request);

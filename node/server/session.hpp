@@ -46,6 +46,7 @@ class Session {
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
 
+  [[nodiscard]] PassedFiles& passed_files() { return transfers_.passed_files(); }
   void on_line(std::string_view line);
   [[nodiscard]] bool takes_frames() const { return frames_ > 0; }
   [[nodiscard]] Result<void> on_frame(std::string_view frame) { return frame_publisher_.on_frame(frame); }
