@@ -59,7 +59,9 @@ inline void add_setup_options(CLI::App& init, CLI::App& invite, CLI::App& join, 
       ->allow_extra_args(false);
   invite.add_flag("--print", setup.print,
                   "print each invitation as a line, instead of writing NAME.invitation");
-  for (const char* other : {"--print", "--seed", "--expires", "--publish", "--subscribe", "--administer"})
+  invite.add_flag("--leaf", setup.leaf, "the host is a device that pays only for its own traffic");
+  for (const char* other :
+       {"--print", "--leaf", "--seed", "--expires", "--publish", "--subscribe", "--administer"})
     invite.get_option(other)->excludes(list)->excludes(withdraw);
 }
 

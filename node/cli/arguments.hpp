@@ -136,7 +136,7 @@ struct AccessArguments {
 struct SetupArguments {
   std::vector<std::string> names{}, listen{}, seeds{};
   std::string invitation{}, data_dir{};
-  bool run = false, system = false, print = false, list = false, withdraw = false;
+  bool run = false, system = false, print = false, list = false, withdraw = false, leaf = false;
 };
 
 struct BackupArguments {

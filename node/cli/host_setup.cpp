@@ -119,9 +119,10 @@ std::string HostSetup::config_text(const Invitation& invitation) const {
   const auto line = [](const char* key, const Json& value) { return key + (" = " + to_line(value)) + '\n'; };
   return "# The configuration of boato on this host. 'boato config default' lists all keys.\n\n[node]\n" +
          line("name", invitation.name) + line("data_dir", data_.string()) +
-         line("storage", invitation.stores) + "\n[network]\n" + line("name", invitation.network) +
-         line("key_file", key_file().string()) + line("listen", listen_) + line("join", invitation.seeds) +
-         "\n[access]\n" + line("authority", invitation.authority);
+         line("storage", invitation.stores) + (invitation.is_leaf ? line("leaf", true) : "") +
+         "\n[network]\n" + line("name", invitation.network) + line("key_file", key_file().string()) +
+         line("listen", listen_) + line("join", invitation.seeds) + "\n[access]\n" +
+         line("authority", invitation.authority);
 }
 
 Result<void> HostSetup::write_files(const Invitation& invitation) const {

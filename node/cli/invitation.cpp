@@ -27,6 +27,7 @@ std::optional<Invitation> invitation_in(const Json& object) try {
   object.at("authority").get_to(found.authority);
   object.at("seeds").get_to(found.seeds);
   object.at("stores").get_to(found.stores);
+  found.is_leaf = object.value("leaf", false);
   found.grant = from_base64(object.at("grant").get<std::string>()).value_or("");
   if (!read_key_text(object.at("network_key").get<std::string>(), found.network_key) ||
       !read_key_text(object.at("identity").get<std::string>(), found.identity) || found.grant.empty() ||
@@ -46,6 +47,7 @@ std::string to_text(const Invitation& invitation) {
                                           {"authority", invitation.authority},
                                           {"seeds", invitation.seeds},
                                           {"stores", invitation.stores},
+                                          {"leaf", invitation.is_leaf},
                                           {"network_key", key_text(invitation.network_key)},
                                           {"identity", key_text(invitation.identity)},
                                           {"grant", to_base64(invitation.grant)}});

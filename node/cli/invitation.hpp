@@ -22,6 +22,7 @@ struct Invitation {
   Key32 network_key{}, identity{};
   std::string grant;  // signed by the authority
   bool stores = false;
+  bool is_leaf = false;  // an optional key, which release 0.3.0 ignores
 };
 
 [[nodiscard]] std::string to_text(const Invitation& invitation);

@@ -40,7 +40,7 @@ Result<void> admit_host(Invitation& invitation, const AccessArguments& access,
   if (grant->publish.empty() && grant->subscribe.empty() && grant->administer.empty())
     grant->publish = grant->subscribe = grant->administer = {"#"};
   invitation.identity = fresh_key();
-  invitation.stores = std::ranges::count(grant->subscribe, "#") > 0;
+  invitation.stores = !invitation.is_leaf && std::ranges::count(grant->subscribe, "#") > 0;
   auto statement = sign_rule(authority_key, invitation.network,
                              {peer_of(invitation.identity), AccessRule::Kind::grant, *grant});
   if (!statement) return statement.error();
@@ -182,6 +182,7 @@ Exit run_invite(const Arguments& arguments, const Config& config, Report& report
   }
   for (const std::string& name : arguments.setup.names) {
     invitation->name = name;
+    invitation->is_leaf = arguments.setup.leaf;
     auto done = admit_host(*invitation, arguments.access, key_file);
     if (done) done = hand_out_invitation(*invitation, arguments.setup.print, report);
     if (!done) return report.error(done.error());

@@ -214,7 +214,7 @@ class Grants(Guarded):
         self.assertEqual([(user.wait(), "may not" in user.err() + user.out()) for user in users], [(4, True)] * 3)
 
     def test_a_subscriber_without_the_right_holds_up_no_receipt(self):
-        stranger = self.member("stranger")
+        stranger = self.member("stranger", *UNCHECKED)
         stranger.spawn("sub", "t")
         until(lambda: stranger.id in self.core.run("peers", "--topic", "t", "--json").text, "it is a member")
         self.assertEqual(self.core.run("pub", "t", "x", "--json").ok().objects()[0]["level"], "accepted")

@@ -53,6 +53,9 @@ Result<void> compare_with_storage_nodes(Host& host, Time since) {
 
 ApiCall<void> catalog_call(PeerCommon& peer, bool needs_storage_nodes) {
   Host& host = *peer.host;
+  if (peer.is_leaf && needs_storage_nodes)
+    co_return Error{Errc::not_allowed, "a leaf knows only its own topics: run this at another node"};
+  if (peer.is_leaf) co_return {};
   const Directory& directory = host.core().directory();
   if (!needs_storage_nodes && (host.core().self().flags & wire::flag_guest) == 0 &&
       !directory.is_catching_up())

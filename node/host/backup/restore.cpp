@@ -10,6 +10,7 @@
 #include "node/host/backup/open_files.hpp"
 #include "node/host/backup/queue_load.hpp"
 #include "node/host/backup/restore_checks.hpp"
+#include "node/host/backup/single_topic.hpp"
 #include "node/host/backup/topic_load.hpp"
 #include "node/host/queues/binding.hpp"
 #include "node/host/queues/descriptions.hpp"
@@ -118,8 +119,8 @@ class OverlayLoad {
     if (!present) return present.error();
     for (const Declaration& member : *present)
       if (member.contract.domain == name)
-        if (auto removed = job_.peer.remove_topic(member.name); !removed) return removed;
-    return job_.peer.remove_topic(name);
+        if (auto removed = remove_single_topic(job_.peer, member.name); !removed) return removed;
+    return remove_single_topic(job_.peer, name);
   }
 
   // A node of an earlier release could not use a log that begins later.

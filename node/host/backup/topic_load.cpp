@@ -6,6 +6,7 @@
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
+#include "node/host/backup/single_topic.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/delivery/compacted_part.hpp"
 #include "node/host/topics/peer_common.hpp"
@@ -160,7 +161,7 @@ Result<void> TopicLoad::confirm() {
 // A uniform topic gives its receipts before the commit, and a new cursor counts back from the last commit.
 Result<void> TopicLoad::await_commit() {
   if (follower_) return {};
-  auto subscription = job_.peer.subscribe(topic_.name(), SubscribeOptions{});
+  auto subscription = job_.peer.subscribe(topic_.name(), {.all_partitions = false});
   if (!subscription) return subscription.error();
   follower_.emplace(std::move(*subscription));
   const PeerImpl& impl = PeerAccess::impl(job_.peer);
@@ -179,8 +180,8 @@ Result<void> TopicLoad::await_commit() {
 }
 
 Result<void> TopicLoad::create_cursor(const std::string& name, Start from) {
-  auto subscription =
-      job_.peer.subscribe(topic_.name(), {.from = from, .durable = name, .commit = Commit::manual});
+  auto subscription = job_.peer.subscribe(
+      topic_.name(), {.from = from, .durable = name, .commit = Commit::manual, .all_partitions = false});
   if (!subscription) return subscription.error();
   for (const auto until = std::chrono::steady_clock::now() + stall_max;
        std::chrono::steady_clock::now() < until;) {
@@ -214,9 +215,10 @@ Result<void> TopicLoad::set_cursor(const std::string& name, std::uint64_t next) 
 Result<void> TopicLoad::finish() {
   if (auto confirmed = confirm(); !confirmed) return confirmed;
   for (const std::string& name : removed_members_)
-    if (auto removed = job_.peer.remove_topic(name); !removed) return removed;
-  return topic_.contract().hold == Hold::cursors ? job_.peer.forget(topic_.name(), holding_cursor)
-                                                 : Result<void>{};
+    if (auto removed = remove_single_topic(job_.peer, name); !removed) return removed;
+  return topic_.contract().hold == Hold::cursors
+             ? forget_in_single_topic(job_.peer, topic_.name(), holding_cursor)
+             : Result<void>{};
 }
 
 }  // namespace boato::backup

@@ -89,6 +89,7 @@ Result<void> InvitedPeer::read(Options& options) {
   if (options.name.empty()) options.name = fields["name"];
   if (options.join.empty()) options.join = parse_list(fields["seeds"]);
   options.set.emplace(options.set.begin(), "access.authority", fields["authority"]);
+  options.leaf = options.leaf || fields["leaf"] == "true";
   if (fields["stores"] != "true") options.set.emplace(options.set.begin(), "node.storage", "false");
   return {};
 }
