@@ -67,7 +67,9 @@ void Multicast::set_entry(Time now, std::optional<LinkId> entry, Effects& fx) {
 // The last parent may have acknowledged events, and failed before it passed them on.
 void Multicast::set_parent(Time now, LinkId parent, Effects& fx) {
   caster_.set_entry(parent);
-  if (const Seq sent = send_log_.sent_upto(); sent > Seq{} && context_.reliable && !context_.replicas)
+  const auto own = context_.streams.find(context_.own_tag);
+  if (const Seq sent = send_log_.sent_upto();
+      own && context_.cache.find(context_.slot, *own, sent) && context_.reliable && !context_.replicas)
     fx.send(parent, Flow::control,
             wire::Have{context_.tag, SingleHaveEntry{context_.own_tag, sent, {}}.bytes()});
   sender_.send_pending(now, fx);

@@ -42,6 +42,22 @@ class Setup(LabTest):
         for secret in ("a/authority.key", "b/network.key", "b/data/identity", "b.invitation"):
             self.assertEqual(os.stat(self.lab.path(secret)).st_mode & 0o777, 0o600)
 
+    def test_an_invited_leaf_survives_an_outage(self):
+        server = self.start("a", "init", "--name", "a")
+        self.at("a", "topic", "create", "readings", "--durability", "disk").ok()
+        self.at("a", "invite", "pump7", "--leaf", "--publish", "readings", "--subscribe", "commands").ok()
+        device = self.start("pump7", "join", "pump7.invitation")
+        self.at("pump7", "pub", "readings", "20.5").ok()
+        self.assertIn("pump7", self.at("a", "status").text)
+        server.send(signal.SIGSTOP)
+        self.at("pump7", "pub", "readings", "20.7", "--receipt", "accepted").ok()
+        device.kill()
+        server.kill()
+        for host in ("pump7", "a"):
+            self.lab.ready(host, "--config", f"{host}/boato.toml", "node")
+        self.assertEqual(self.at("a", "sub", "readings", "--from", "beginning", "-C", "2").text.split(),
+                         ["20.5", "20.7"])
+
     def test_unused_invitations_are_listed_and_withdrawn(self) -> None:
         def unused() -> list[str]:
             return [item["name"] for item in self.at("a", "invite", "--list", "--json").ok().objects()]

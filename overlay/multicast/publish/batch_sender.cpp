@@ -4,11 +4,27 @@
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
+#include "overlay/wire/leaf_messages.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace boato {
+namespace {
+
+// The leaf fetches the batch if it has not arrived before this frame.
+void remind_leaf(const MulticastContext& context, std::uint64_t place, const wire::BatchView& batch,
+                 Effects& fx) {
+  const auto leaf = members_in(context.roster.all(), {place, place + 1});
+  const LinkInfo* link =
+      leaf.empty() || !context.reliable ? nullptr : context.links.find(leaf.front().record->id);
+  if (!link) return;
+  const SingleHaveEntry exists{
+      stream_tag_in(context, {batch.publisher, batch.incarnation}), batch.last(), {}};
+  fx.send(link->id, Flow::reliable, wire::LeafFrontiers{context.tag, 0, exists.bytes()});
+}
+
+}  // namespace
 
 const Arrived* BatchSender::publish(Time now, const wire::BatchView& batch, const EventRef& bytes, bool flood,
                                     Effects& fx) {
@@ -48,7 +64,8 @@ void BatchSender::send_pending(Time now, Effects& fx) {
 
 void BatchSender::reroute(Time now, Duty duty, Effects& fx) {
   const auto batch = parse_in(context_, duty.batch);
-  if (!batch || duty.is_for_leaf) return;
+  if (!batch) return;
+  if (duty.is_for_leaf) return remind_leaf(context_, duty.interval.lo, *batch, fx);
   mesh_.on_trouble(now);
   if (context_.has_sponsor()) {
     // TCP delivers what a live parent has not acknowledged yet. The outbox resends earlier incarnations.

@@ -126,10 +126,16 @@ void Retransmitter::send_to_matching_member(Time now, SeqRange events, const Eve
     return candidate.events.last >= events.first && candidate.events.first <= events.last;
   });
   if (audience == audiences.end()) return log_.complete_unwanted(events, fx);
-  // A target may have matched other members when the batch was published.
-  if (context_.basic() && wire::begins_for_some(bytes.bytes())) return;
-  const Audience one{batch.divisible() ? events : audience->events,
-                     {audience->places[rng_.below(audience->places.size())]}};
+  std::vector<std::uint64_t> places = audience->places;
+  // A target may have matched other members when the batch was published. A parent receives every event.
+  if (context_.basic() && wire::begins_for_some(bytes.bytes())) {
+    places.clear();
+    for (const RingMember& member : context_.receivers())
+      if ((member.record->flags & wire::flag_parent) != 0 && member.place != context_.own_place())
+        places.push_back(member.place);
+    if (places.empty()) return;
+  }
+  const Audience one{batch.divisible() ? events : audience->events, {places[rng_.below(places.size())]}};
   router_.resend(now, batch, bytes, std::span{&one, 1}, fx);
 }
 

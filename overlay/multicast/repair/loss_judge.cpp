@@ -112,8 +112,12 @@ bool LossJudge::awaits_leaf(StreamTag stream, Seq last) const {
   const auto publisher = holders_.publisher_of(stream);
   const MemberRecord* entry = publisher ? holders_.entry_of(publisher->publisher) : nullptr;
   if (!entry || !context_.roster.is_leaf(*entry) || !holders_.may_run(*publisher)) return false;
+  if (context_.kept && context_.on_disk) {
+    const KeptStream* kept = context_.kept->find(stream);
+    return !kept || kept->stored.frontier() < last;
+  }
   const auto index = context_.streams.find(stream);
-  return index ? context_.streams[*index].frontier() < last : context_.kept != nullptr;
+  return index && context_.streams[*index].frontier() < last;
 }
 
 HaveEntry LossJudge::missing(const Inquiry& inquiry, Seq after) const {

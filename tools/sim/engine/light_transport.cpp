@@ -82,7 +82,10 @@ void LightTransport::send(Time now, std::uint32_t from, LinkId link, Flow flow, 
                  static_cast<std::uint32_t>(body.size()), frame_overhead, envelope});
   ++counters_.frames;
   // The body of a circuit frame is part of a byte stream, which only a reset can damage.
-  const bool event = !body.empty() && !wire::is_circuit_frame(envelope);
+  // A leaf has no anti-entropy. It relies on the rule that a link ends rather than drop a control frame.
+  const bool is_leaf_control =
+      flow == Flow::control && (host_.self(from).is_leaf() || host_.self(c.peer[1 - end]).is_leaf());
+  const bool event = !body.empty() && !wire::is_circuit_frame(envelope) && !is_leaf_control;
   if (event && conditions_.chance(conditions_.dials.forge)) body = forged(from, body);
   if (event && conditions_.chance(conditions_.dials.vanish)) {
     ++counters_.vanished;
