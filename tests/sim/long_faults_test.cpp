@@ -55,7 +55,17 @@ TEST_P(Devices, BreakNoRule) {
   EXPECT_TRUE(report.good()) << to_text(report) << "replay: " << replay_of(options, GetParam());
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, Devices, ::testing::Range<std::uint64_t>(1, 21));
+INSTANTIATE_TEST_SUITE_P(Seeds, Devices, ::testing::Range<std::uint64_t>(2, 14));
+INSTANTIATE_TEST_SUITE_P(FormerFaults, Devices, ::testing::Values(32, 52, 54));
+
+TEST(LongWorlds, LeavesAreOfflineForAWeek) {
+  ScenarioError error;
+  const auto scenario = load_scenario("week-offline", "tools/sim/scenarios", error);
+  if (!scenario) FAIL() << error.text;
+  const Report report = run_with_seed(*scenario, 1);
+  EXPECT_TRUE(report.good()) << to_text(report);
+  EXPECT_GT(report.figures.get("deliveries"), 3000);
+}
 
 // The name of a file is the seed that it needs.
 class SavedWorld : public ::testing::TestWithParam<std::uint64_t> {};

@@ -63,6 +63,10 @@ void StartPositions::on_hole(StreamIndex index, Seq first, bool is_live) {
   if (!is_live || stream.begun() || stream.complete()) return;
   // Members send the old events of a publisher that has ended through the tree too.
   if (!publisher_is_present(context_.roster, context_.links, stream.key())) return;
+  // So does a leaf that has found a new parent.
+  if (const MemberRecord* publisher = context_.roster.find(stream.key().publisher);
+      publisher && context_.roster.is_leaf(*publisher))
+    return;
   if (first_live_.size() >= live_streams_max) first_live_.clear();
   Seq& lowest = first_live_.try_emplace(stream.tag(), first).first->second;
   lowest = std::min(lowest, first);
