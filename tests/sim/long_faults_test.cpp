@@ -56,7 +56,7 @@ TEST_P(Devices, BreakNoRule) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Devices, ::testing::Range<std::uint64_t>(2, 14));
-INSTANTIATE_TEST_SUITE_P(FormerFaults, Devices, ::testing::Values(32, 52, 54));
+INSTANTIATE_TEST_SUITE_P(FormerFaults, Devices, ::testing::Values(32, 52, 54, 301));
 
 TEST(LongWorlds, LeavesAreOfflineForAWeek) {
   ScenarioError error;

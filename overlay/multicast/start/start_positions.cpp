@@ -63,7 +63,8 @@ void StartPositions::on_hole(StreamIndex index, Seq first, bool is_live) {
   if (!is_live || stream.begun() || stream.complete()) return;
   // Members send the old events of a publisher that has ended through the tree too.
   if (!publisher_is_present(context_.roster, context_.links, stream.key())) return;
-  // So does a leaf that has found a new parent.
+  // So do a parent after a repair, and a leaf that has found a new parent.
+  if (context_.has_sponsor()) return;
   if (const MemberRecord* publisher = context_.roster.find(stream.key().publisher);
       publisher && context_.roster.is_leaf(*publisher))
     return;
