@@ -130,10 +130,9 @@ Exit run_status(const Arguments& arguments, const Config& config, Report& report
       if (key == "t" || key == "drops" || key == "queues" || key == "gateways") continue;
       if (key == "counters") {
         for (const auto& [name, counter] : value.items()) rows.push_back({name, to_line(counter)});
-      } else if (key == "healing" && !value.empty()) {
-        for (const Json& replica : value) rows.push_back({key, printable(replica.value("topic", ""))});
-      } else if (key == "problems" && !value.empty()) {
-        for (const Json& problem : value) rows.push_back({key, printable(problem.value("detail", ""))});
+      } else if (value.is_array() && !value.empty() && value.front().is_object()) {
+        const char* shown = key == "problems" ? "detail" : key == "leaves" ? "name" : "topic";
+        for (const Json& each : value) rows.push_back({key, printable(each.value(shown, ""))});
       } else {
         rows.push_back({key, value.is_string()  ? printable(value.get<std::string>())
                              : value.is_array() ? list_words(value)

@@ -43,7 +43,7 @@ class Outbox(LabTest):
             local.need(lambda: payloads(local) == lines, "its own events")
             sent += lines
         self.need_exit(device.run("pub", "ledger", "x", "--expect", "1"), 3, "offline")
-        self.assertIn("offline", device.run("status").text)
+        self.assertTrue(device.status()["offline"])
         waiting = device.run("outbox", "export", "ledger").ok().objects()[-900:]
         self.go_online()
         for topic in ("readings", "ledger"):
@@ -89,7 +89,8 @@ class Outbox(LabTest):
         self.server.run("topic", "rm", "readings").ok()
         device.start()
         until(lambda: "the topic was removed" in device.run("health").text, "health reports the outbox")
-        self.assertEqual([event["payload"] for event in device.run("outbox", "export", "readings").objects()], ["orphan"])
+        exported = device.run("outbox", "export", "readings").ok().objects()
+        self.assertEqual([event["payload"] for event in exported], ["orphan"])
         device.run("outbox", "discard", "readings").ok()
         device.restart()
         self.assertEqual(waiting_events(device), {})

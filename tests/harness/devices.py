@@ -42,8 +42,8 @@ class Field:
 
 def ip_bytes(machine):
     """What a machine of a Field has received and sent so far."""
-    rules = [item["rule"] for item in json.loads(machine.sh("nft -j list table ip count"))["nftables"] if "rule" in item]
-    return [rule["expr"][-1]["counter"]["bytes"] for rule in rules]
+    items = json.loads(machine.sh("nft -j list table ip count"))["nftables"]
+    return [item["rule"]["expr"][-1]["counter"]["bytes"] for item in items if "rule" in item]
 
 
 def waiting_events(node):

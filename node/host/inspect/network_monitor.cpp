@@ -64,6 +64,13 @@ void NetworkMonitor::find_isolation(Time now, std::vector<NetworkProblem>& out) 
          "this peer is denied, so the other peers refuse its links: run 'boato access allow " +
              to_text(core_.self().id) + "' at another node",
          true});
+  if (core_.self().is_leaf() && core_.is_offline(now) && network_.has_met_a_node() &&
+      seeds_.failures().empty())
+    return out.push_back(
+        {ProblemKind::alone,
+         {},
+         "this leaf has no parent: a parent needs release 0.4.0, and room under limits.leaves_max",
+         true});
   if (!expects_peers_ || now - last_linked_ < alone_after || linked_to_a_node()) return;
   std::string detail = "this peer is alone: it has no link to another node";
   if (const std::string failures = seeds_.failures(); !failures.empty()) detail += " (" + failures + ")";

@@ -351,9 +351,11 @@ void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   const bool redials = r.links.next_deadline() <= now;
   r.links.on_deadline(
       now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
+  constexpr Duration leaf_redials_every = std::chrono::minutes{1};
   // Thousands of topics can miss the same replica. Those that have a quorum take turns to dial it.
   if (redials && r.links.next_deadline() != never && r.links.reachable() >= r.set.quorum())
-    r.links.postpone(redials_.take(r.links.next_deadline()));
+    r.links.postpone(peer_.self.is_leaf() ? now + peer_.rng.jitter(leaf_redials_every)
+                                          : redials_.take(r.links.next_deadline()));
   report_quorum(topic);
 }
 
