@@ -2,6 +2,7 @@
 // Every limit of the configuration, set by its name and observed where it is enforced. A limit without a
 // check in this file fails.
 #include <boato/admin.hpp>
+#include <boato/device.hpp>
 
 #include "node/host/config/settings.hpp"
 #include "overlay/membership/link_budget.hpp"
@@ -47,6 +48,14 @@ void one_link(const Limited& with) {
   const Peer c = started({.join = a.addresses()});
   EXPECT_TRUE(eventually([&] { return metric(a, "boato_limit_hits_total") > 0; }));
   EXPECT_LE(a.topology().links.size(), 1U);
+}
+
+void one_leaf(const Limited& with) {
+  Peer a = started(with.options);
+  const Peer b = joined(a, {.leaf = true});
+  const Peer c = started({.join = a.addresses(), .leaf = true});
+  EXPECT_TRUE(eventually(
+      [&] { return metric(a, "boato_limit_hits_total") > 0 && device_state(a).leaves.size() == 1; }));
 }
 
 void connects_for_1ms(const Limited& with) {
@@ -428,6 +437,7 @@ const std::map<std::string, Check>& checks() {
   using enum Link::Queued;
   static const std::map<std::string, Check> all{
       {"limits.links_max", {"1", one_link}},
+      {"limits.leaves_max", {"1", one_leaf}},
       {"limits.active_target", {"3", about_three_neighbours}},
       {"limits.active_min", {"2", urgent_below_two_neighbours}},
       {"limits.active_max", {"3", at_most_three_neighbours}},

@@ -37,7 +37,7 @@ TEST(NodeReport, ReadsTheQuestionsOfEarlierAndLaterReleases) {
   ASSERT_TRUE(decode("\x91\xc3"sv, earlier));
   EXPECT_TRUE(earlier.summary);
   EXPECT_EQ(earlier.history_after, UINT64_MAX);
-  ASSERT_TRUE(decode("\x96\xc2\x05\xc4\x01t\xc3\xc4\x00\x92\x01\x02"sv, later));
+  ASSERT_TRUE(decode("\x97\xc2\x05\xc4\x01t\xc3\xc4\x00\xc2\x92\x01\x02"sv, later));
   EXPECT_EQ(later.members_of, "t");
 }
 

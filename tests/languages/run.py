@@ -169,6 +169,23 @@ class Guarded(LabTest):
             self.assertIn(cause, self.python_error(f"boato.Peer(invitation={arguments})"))
 
 
+class Leaf(LabTest):
+    def test_an_embedded_leaf_sends_its_outbox_in_a_later_run(self) -> None:
+        node = self.lab.node("a", disk=True)
+        node.run("topic", "create", "t", "--durability", "disk").ok()
+
+        def publish(text: str, receipt: str) -> None:
+            self.lab.run("-c", f"import boato, os; peer = boato.Peer({node.address!r}, leaf=True, data_dir='d', "
+                         f"wait=False); peer.topic('t').publish({text!r}, receipt={receipt!r}); os._exit(0)",
+                         program="/usr/bin/python3", env=library_variables()).ok()
+        publish("first", "stored")
+        node.stop()
+        publish("offline", "accepted")
+        node.start()
+        publish("last", "stored")
+        self.assertEqual(node.history("t"), ["first", "offline", "last"])
+
+
 class AddedPartitions(LabTest):
     """The test declares the topics that a Kafka client's CreatePartitions does."""
 
