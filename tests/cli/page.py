@@ -28,6 +28,19 @@ class Console(LabTest):
     def tearDown(self):
         self.assertEqual(self.page.errors(), [])
 
+    def test_a_parent_shows_its_leaves_and_a_leaf_its_outbox(self):
+        parent = self.lab.node("a", "--http", "0", disk=True)
+        leaf = self.lab.node("pump7", "--leaf", "--http", "0", join=parent, disk=True)
+        leaf.run("topic", "create", "readings", "--durability", "disk").ok()
+        self.page.open(parent, "nodes")
+        self.page.press("a")
+        self.page.shows("tbody tr", "pump7")
+        self.page.open(leaf, "nodes")
+        parent.kill()
+        leaf.run("pub", "readings", "20.5", "--receipt", "accepted").ok()
+        self.page.press("pump7")
+        self.page.shows(".card", "Outbox", "readings")
+
     def test_the_views_show_what_happens_at_other_nodes(self):
         page = self.page
         a = self.lab.node("a", "--set", "node.site=east", disk=True)

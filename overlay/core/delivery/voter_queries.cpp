@@ -79,13 +79,16 @@ void VoterQueries::answer_commit_state(const LinkInfo& from, const TopicState& t
   HaveWriter writer{buffer};
   HaveReader reader{request.streams};
   for (HaveEntry entry; reader.next(entry);) {
-    Seq upto = committed_upto(topic, entry.tag);
-    // The log forgets a stream that has expired. Its publisher may still wait for this answer.
+    const Seq upto = committed_upto(topic, entry.tag);
+    // The log forgets a stream that has expired, and an outbox must not wait for it. A run names the floor,
+    // because an expired event need not have been committed.
+    std::vector<SeqRange> expired;
     if (const KeptStream* kept =
             topic.replica() ? topic.replication->holder->kept().find(entry.tag) : nullptr;
-        kept && kept->key.publisher == from.peer && kept->key.incarnation != from.incarnation)
-      upto = std::max(upto, kept->floor);
-    if (upto > Seq{} && !writer.add(entry.tag, upto, {})) break;
+        kept && topic.on_disk() && kept->floor > upto && kept->key.publisher == from.peer &&
+        kept->key.incarnation != from.incarnation)
+      expired.push_back({next(upto), kept->floor});
+    if ((upto > Seq{} || !expired.empty()) && !writer.add(entry.tag, upto, expired)) break;
   }
   if (!writer.empty())
     peer_.fx.send(from.id, Flow::control, wire::Decided{topic.tag, false, writer.written()});

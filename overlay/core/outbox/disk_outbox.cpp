@@ -244,7 +244,7 @@ void DiskOutbox::on(Time, const LinkInfo& from, const wire::Decided& message) {
   HaveReader reader{message.streams};
   for (HaveEntry stream; reader.next(stream);) {
     Seq& decided = entries_.at(message.topic).decided[stream.tag];
-    decided = std::max(decided, stream.upto);
+    decided = std::max(decided, stream.runs.empty() ? stream.upto : stream.runs[0].last);
   }
 }
 
