@@ -396,7 +396,7 @@ if(BOATO_BUILD_TESTS)
   # These suites run only in tools/check --all.
   foreach(suite IN ITEMS cli.admin cli.domains cli.fleet cli.full_disk cli.health cli.idle cli.inputs cli.lifecycle
                          cli.many_names cli.many_topics cli.nodes cli.outsiders cli.queue_examples cli.queue_faults
-                         cli.replacement cli.request_reply cli.routing cli.swarm32 cli.backup_property
+                         cli.replacement cli.request_reply cli.routing cli.swarm32 cli.backup_property cli.restore cli.restarts
                          networks.direct networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
@@ -404,7 +404,7 @@ if(BOATO_BUILD_TESTS)
   endforeach()
   # The longest suites start first, so that none of them runs alone at the end.
   foreach(suite IN ITEMS cli.admin cli.durable cli.fleet cli.lifecycle cli.nodes cli.queue_faults cli.queues cli.upgrade
-                         cli.backup cli.healing cli.no_loss crash.disks networks.thin cli.outbox cli.restore networks.leaves)
+                         cli.backup cli.healing cli.no_loss crash.disks networks.thin cli.outbox cli.read_rights networks.leaves)
     if(TEST ${suite})
       set_tests_properties(${suite} PROPERTIES COST 200)
     endif()

@@ -165,9 +165,9 @@ Json status_json(Hub& hub) {
               {"interests", std::move(interests)},
               {"healing", std::move(healing)},
               {"problems", std::move(problems)},
-              {"drops", std::move(drops)},
-              {"counters", std::move(counters)}};
+              {"drops", std::move(drops)}};
   add_device_status(peer, status);
+  status["counters"] = std::move(counters);
   return status;
 }
 

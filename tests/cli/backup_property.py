@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """For random contracts and contents, clients observe the same before a backup and after its restore.
 

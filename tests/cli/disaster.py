@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Runs the commands of docs/disaster.md on three guarded hosts. Under root, the nodes have a user of their own."""
 import concurrent.futures

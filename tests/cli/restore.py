@@ -1,3 +1,4 @@
+#!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The files of backups, and the checks, selection, resumption and cost of a restore."""
 import os

@@ -93,7 +93,7 @@ class Status(LabTest):
         (status,) = self.lab.run("status", "--json").objects()
         status["counters"] = dict.fromkeys(status["counters"], 1)
         # The number of entries in `symptoms` in node/cli/status_summary.cpp.
-        self.assertEqual(first_words(self.summary_of(status)).count("warning"), 22)
+        self.assertEqual(first_words(self.summary_of(status)).count("warning"), 23)
 
 
 if __name__ == "__main__":
