@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 constexpr auto patience = 60s;
 
 template <class T>
-T must(boato::Result<T> result) {
+T must(boato::Result<T>&& result) {
   if (!result) {
     std::cerr << result.error().detail << '\n';
     std::_Exit(1);

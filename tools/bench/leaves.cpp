@@ -15,10 +15,10 @@ namespace {
 
 using namespace boato;
 
-constexpr Duration patience = std::chrono::minutes{2};
+constexpr Duration join_within = std::chrono::minutes{2};
 
 template <class T>
-T must(Result<T> result) {
+T or_exit(Result<T> result) {
   if (result) return std::move(*result);
   std::cerr << result.error().detail << '\n';
   std::_Exit(1);
@@ -27,10 +27,10 @@ T must(Result<T> result) {
 class EchoLeaf {
  public:
   EchoLeaf(const std::string& number, const std::vector<std::string>& seeds)
-      : peer_{must(Peer::start({.name = "leaf" + number, .join = seeds, .leaf = true}))},
-        telemetry_{must(peer_.topic("telemetry", std::nullopt, patience))},
-        commands_{must(peer_.subscribe("commands", {.where = "device = " + number},
-                                       [this](const Item& item) { echo(item); }))} {}
+      : peer_{or_exit(Peer::start({.name = "leaf" + number, .join = seeds, .leaf = true}))},
+        telemetry_{or_exit(peer_.topic("telemetry", std::nullopt, join_within))},
+        commands_{or_exit(peer_.subscribe("commands", {.where = "device = " + number},
+                                          [this](const Item& item) { echo(item); }))} {}
 
   [[nodiscard]] std::uint64_t link_bytes() {
     double sum = 0;
@@ -41,8 +41,8 @@ class EchoLeaf {
 
  private:
   void echo(const Item& item) {
-    if (const auto* event = std::get_if<Event>(&item)) must(telemetry_.publish(event->payload()));
-    if (std::holds_alternative<Gap>(item)) must(telemetry_.publish(bytes("gap")));
+    if (const auto* event = std::get_if<Event>(&item)) or_exit(telemetry_.publish(event->payload()));
+    if (std::holds_alternative<Gap>(item)) or_exit(telemetry_.publish(bytes("gap")));
   }
 
   Peer peer_;
@@ -61,7 +61,7 @@ int main(int argc, char** argv) {
   std::deque<EchoLeaf> leaves;
   for (long number = first; number < first + count; ++number)
     leaves.emplace_back(std::to_string(number), std::vector<std::string>{argv + 3, argv + argc});
-  for (std::string line; std::getline(std::cin, line); std::cout << std::endl)
+  for (std::string line; std::getline(std::cin, line); std::cout << '\n' << std::flush)
     for (EchoLeaf& leaf : leaves) std::cout << leaf.link_bytes() << ' ';
   std::_Exit(0);
 }
