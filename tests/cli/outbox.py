@@ -70,6 +70,13 @@ class Outbox(LabTest):
         self.go_online()
         self.assertEqual(self.server.history("readings"), ["online", "0", "1", "2"])
 
+    def test_an_export_omits_no_event(self):
+        device = self.go_offline("--leaf")
+        self.publish_large(0).ok()
+        device.args += ["--set", "limits.payload_max=1KiB"]
+        device.restart()
+        self.assertIn("limits.payload_max", device.run("outbox", "export", "readings").error)
+
     def test_dropped_events_are_a_gap(self):
         device = self.go_offline("--leaf", "--set", "outbox.bytes_max=200KiB", "--set", "outbox.drop_oldest=true")
         for number in range(10):

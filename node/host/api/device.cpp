@@ -33,7 +33,11 @@ ApiCall<std::vector<Event>> read_outbox_call(PeerCommon& peer, std::string topic
   for (const auto& stored : (*read)->batches) {
     SharedBatch* batch = peer.home->lend(peer.home->slabs().copy(stored), name, 0);
     for (std::uint32_t index = 0; index < batch->events.size(); ++index) {
-      if (!batch->look_through(index)) continue;
+      if (!batch->look_through(index)) {
+        BatchHome::drop(batch);
+        co_return Error{Errc::too_large,
+                        "an event in the outbox exceeds limits.payload_max: raise that limit"};
+      }
       BatchHome::add(*batch);
       events.push_back(EventAccess::make(batch, index));
     }
