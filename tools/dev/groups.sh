@@ -62,8 +62,20 @@ static_checks() {
   group clang-tidy tools/dev/lint.py --only cpp
 }
 
+# beside FUNCTION: runs its groups in the background, on the processor time that the others leave. finish waits for it.
+beside() {
+  (renice 19 "$BASHPID" >/dev/null; failed=(); "$1"; [ ${#failed[@]} -eq 0 ]) >"$logs/beside.log" 2>&1 &
+  beside_pid=$! beside_name=$1
+  trap 'kill "$beside_pid" 2>/dev/null' EXIT
+}
+
 # The last line counts tests; a failed group without tests counts as one.
 finish() {
+  if [ -n "${beside_pid:-}" ]; then
+    wait "$beside_pid" || failed+=("$beside_name")
+    trap - EXIT
+    cat "$logs/beside.log"
+  fi
   local count=${#failed[@]}
   if [ "$count" -gt 0 ]; then
     [ "$tests_failed" -gt 0 ] || tests_failed=$count
