@@ -78,6 +78,9 @@ void LinkMonitor::on(Time now, const LinkInfo& from, const wire::Probe& m, Effec
               .token = m.token,
               .deadline = now + context_.config.answer_least};
   if (const LinkInfo* link = context_.links.find(target.id)) {
+    // A PONG would wait behind the bytes that are arriving.
+    if (link->transfer.is_receiving && now - link->last_heard < context_.config.answer_first)
+      return fx.send(from.id, Flow::control, wire::ProbeResult{m.token, true});
     probe.ping_token = helper_ping_token_bit | context_.new_token();
     fx.send(link->id, Flow::control, wire::Ping{probe.ping_token, active_.degree(), roles_of(link->id)});
   } else if (!target.addresses.empty()) {

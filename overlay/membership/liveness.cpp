@@ -11,6 +11,16 @@ namespace {
 
 constexpr Duration late_step = std::chrono::milliseconds{100};
 
+// The start of an upload overflows the queue of a thin link, before any link counts as congested.
+bool is_hit_by_upload(const Self& self, const LinkTable& links, const LinkInfo& link) {
+  if (!link.other_host) return false;
+  return link.transfer.is_receiving || std::ranges::any_of(links.all(), [&](const LinkInfo& other) {
+           return other.id != link.id && other.other_host && !other.transfer.sent.empty() &&
+                  other.last_heard > link.last_heard &&
+                  (self.role != NodeRole::storage || link.shares_way_with(other));
+         });
+}
+
 }  // namespace
 
 Liveness::Liveness(const MembershipConfig& config, const Self& self, const LinkTable& links)
@@ -135,6 +145,8 @@ void Liveness::on_lateness(Duration late) {
 // A relayed link's pings wait behind the data of other circuits. Its carriers detect failures sooner.
 Duration Liveness::answer_within(const State& state, const LinkInfo& link) const {
   if (link.relays > 0 || link.congested || link.peer_congested) return config_.ping_spare;
+  // The peer runs, so TCP gets the time to retransmit several times.
+  if (state.stage == Stage::excused && link.other_host) return config_.answer_most;
   if (link.keep_alive > Duration{0}) return config_.answer_first * health_ + 4 * Duration{state.rtt_us};
   if (state.rtt_us == 0) return config_.answer_first * health_;
   const Duration expected{std::int64_t{state.rtt_us} + 8 * std::int64_t{state.rtt_var_us}};
@@ -199,7 +211,8 @@ Time Liveness::step(Time now, State& state, const LinkInfo& link, std::vector<Li
         return state.sent + answer_within(state, link);
       const Time at = state.since + config_.probe_within * health_;
       if (now < at && !BOATO_MUTANT(105)) return at;
-      if (state.alive_told && link.relays == 0) return ping(Stage::excused);
+      if ((state.alive_told || is_hit_by_upload(self_, links_, link)) && link.relays == 0)
+        return ping(Stage::excused);
       enter(Stage::ended);
       steps.push_back(
           {state.alive_told ? LivenessStep::Kind::stuck : LivenessStep::Kind::dead, state.link, 0});

@@ -110,6 +110,28 @@ TEST_F(StorageNodes, BothEndsOfACongestedLinkWaitLongerForAnswers) {
   EXPECT_EQ(core.links().size(), 0U);
 }
 
+TEST_F(StorageNodes, AnIdleLinkSurvivesTheStartOfAnUploadBesideIt) {
+  lab_.other_hosts = true;
+  add_nodes(2);
+  const std::size_t device = add(NodeRole::relay);
+  lab_.pass(seconds{10});
+  const auto link = [&](std::size_t from, std::size_t to) {
+    const LinkInfo* found = lab_.at(from).core->links().find(lab_.at(to).self.id);
+    return found ? found->id : LinkId{};
+  };
+  const LinkId idle = link(device, 1);
+  lab_.drop = [&](const Lab::Packet& packet, wire::Kind) {
+    return packet.from == device || (packet.from == 1 && packet.to == device);
+  };
+  for (int turn = 0; turn < 20; ++turn, lab_.pass(milliseconds{500})) {
+    lab_.at(device).core->on_transfer(lab_.now(), link(device, 0), {.sent = TopicMask::all()}, lab_.now());
+    lab_.at(0).core->on_transfer(lab_.now(), link(0, device), {.is_receiving = true}, lab_.now());
+    lab_.settle(0);
+  }
+  EXPECT_EQ(link(device, 1), idle);
+  EXPECT_NE(link(1, device), LinkId{});
+}
+
 TEST_F(StorageNodes, ATopicIsNotCreatedOnNodesThatAreDown) {
   add_nodes(2);
   lab_.add(wire::flag_register | wire::flag_storage, 0, NodeRole::storage);
