@@ -633,7 +633,7 @@ bool PeerCore::knows_all_members(Time now, TopicTag topic) {
 std::vector<LinkId> PeerCore::leaves() const { return parts().record_feed.leaves(); }
 std::uint64_t PeerCore::outbox_bytes() const { return parts().outbox.bytes(); }
 std::vector<OutboxView> PeerCore::outbox() const { return parts().outbox.views(parts().last_step()); }
-bool PeerCore::read_outbox(TopicTag topic, Incarnation incarnation, Seq after) {
+std::optional<ReadWish> PeerCore::read_outbox(TopicTag topic, Incarnation incarnation, Seq after) {
   return step()->outbox.read_after(topic, incarnation, after);
 }
 void PeerCore::discard_outbox(TopicTag topic) { step()->outbox.discard(topic); }

@@ -307,8 +307,8 @@ class PeerCore {
   [[nodiscard]] std::vector<LinkId> leaves() const;
   [[nodiscard]] std::uint64_t outbox_bytes() const;
   [[nodiscard]] std::vector<OutboxView> outbox() const;
-  // Asks the store for the next events, with OutboxLog::export_reader. False: there are none.
-  bool read_outbox(TopicTag topic, Incarnation incarnation, Seq after);
+  // Asks the store for the next events, with OutboxLog::export_reader. Empty: there are none.
+  std::optional<ReadWish> read_outbox(TopicTag topic, Incarnation incarnation, Seq after);
   void discard_outbox(TopicTag topic);
 
   // --- Services: queues and request/reply

@@ -264,8 +264,10 @@ Result<void> Host::open_store() {
 
 void Host::on_read(const HostStore::Read& read) {
   if (read.wish.reader == OutboxLog::export_reader && read.wish.to == LinkId{}) {
-    *exports_.front() = read;
-    return exports_.pop_front();
+    for (const auto& [wish, result] : exports_)
+      if (wish.topic == read.wish.topic && wish.ranges == read.wish.ranges) *result = read;
+    std::erase_if(exports_, [](const auto& entry) { return entry.second->has_value(); });
+    return;
   }
   ReadAnswer answer = read.answer;
   for (const auto& bytes : read.batches) answer.batches.push_back(common_->home->slabs().copy(bytes));
@@ -273,8 +275,9 @@ void Host::on_read(const HostStore::Read& read) {
 }
 
 std::shared_ptr<std::optional<HostStore::Read>> Host::read_outbox(TopicTag topic, const EventId& after) {
-  if (!core_->read_outbox(topic, Incarnation{after.incarnation}, Seq{after.seq})) return nullptr;
-  return exports_.emplace_back(std::make_shared<std::optional<HostStore::Read>>());
+  const auto wish = core_->read_outbox(topic, Incarnation{after.incarnation}, Seq{after.seq});
+  if (!wish) return nullptr;
+  return exports_.emplace_back(*wish, std::make_shared<std::optional<HostStore::Read>>()).second;
 }
 
 Result<bool> Host::open_catalog() {

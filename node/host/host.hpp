@@ -153,8 +153,8 @@ class Host {
   std::optional<StoreRefill> refill_;
   std::optional<HealingWatch> healing_;
   std::optional<DeviceWatch> device_;
-  std::deque<std::shared_ptr<std::optional<HostStore::Read>>>
-      exports_;                             // the reads that read_outbox() has started
+  // The reads that read_outbox() has started. A replaced store leaves some without an answer.
+  std::vector<std::pair<ReadWish, std::shared_ptr<std::optional<HostStore::Read>>>> exports_;
   std::unique_ptr<CatalogKeeper> catalog_;  // null without a data folder
   std::unique_ptr<RecordPool> records_;
   std::unique_ptr<KnockFilter> knocks_;

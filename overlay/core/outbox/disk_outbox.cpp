@@ -306,11 +306,11 @@ std::vector<OutboxView> DiskOutbox::views(Time now) const {
   return all;
 }
 
-bool DiskOutbox::read_after(TopicTag tag, Incarnation incarnation, Seq seq) {
+std::optional<ReadWish> DiskOutbox::read_after(TopicTag tag, Incarnation incarnation, Seq seq) {
   const auto at = entries_.find(tag);
   auto wish = at != entries_.end() ? at->second.log.read_after(incarnation, seq) : std::nullopt;
-  if (wish) peer_.fx.read(std::move(*wish));
-  return wish.has_value();
+  if (wish) peer_.fx.read(ReadWish{*wish});
+  return wish;
 }
 
 void DiskOutbox::discard(TopicTag tag) {

@@ -41,9 +41,9 @@ class DiskOutbox {
 
   [[nodiscard]] std::uint64_t bytes() const;
   [[nodiscard]] std::vector<OutboxView> views(Time now) const;
-  // Starts a read of the events behind this one. Its answer has OutboxLog::export_reader. False: there are
+  // Starts a read of the events behind this one. Its answer has OutboxLog::export_reader. Empty: there are
   // none.
-  bool read_after(TopicTag tag, Incarnation incarnation, Seq seq);
+  std::optional<ReadWish> read_after(TopicTag tag, Incarnation incarnation, Seq seq);
   void discard(TopicTag tag);
 
  private:
