@@ -16,6 +16,7 @@ constexpr std::size_t acknowledged_kept = 1024, acknowledged_kept_selective = 16
 }  // namespace
 
 void SendLog::append(Time now, SeqRange events) {
+  if (context_.replicas && context_.has_sponsor()) return;  // Only the replicas acknowledge such a batch.
   entries_.push_back({events, now});
   while (entries_.size() > send_log_max) entries_.pop_front();
 }

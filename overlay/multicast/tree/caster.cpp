@@ -36,8 +36,14 @@ bool Caster::usable(const LinkInfo& link) const { return ledger_.may_send(link, 
 
 void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effects& fx) {
   if (entry_) {
-    if (const LinkInfo* link = context_.links.find(*entry_)) send(now, *link, duty, fx);
-    return;
+    const LinkInfo* link = context_.links.find(*entry_);
+    if (!link) return;
+    if (!context_.replicas || !context_.has_sponsor()) return send(now, *link, duty, fx);
+    // The replicas acknowledge the batch, so a leaf saves its parent's TAKEN. The number 0 asks for none.
+    fx.count(Counter::casts_sent);
+    return fx.send(link->id, Flow::reliable,
+                   wire::Cast{context_.tag, duty.interval.lo, duty.interval.hi, {}, duty.flags, duty.hops, 0},
+                   duty.batch);
   }
   if (context_.has_sponsor()) return;
   if ((duty.flags & wire::cast_in_site) == 0 && duty.interval == Interval{} && context_.sites().in_use())
