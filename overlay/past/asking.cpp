@@ -150,7 +150,7 @@ void PastReader::give_up(Time now, Effects& fx) {
       t.mark = t.done;
       --behind_;
     }
-    if (t.since + (is_final ? context_.config.again_after : context_.config.give_up_after) > now) continue;
+    if (now - t.since < context_.config.again_after || !(is_final || has_searched(now, t.since))) continue;
     const Seq upto = context_.lost_upto(
         now, t.tag, {next(t.done), limited(t, t.ahead > Seq{} ? Seq{t.ahead.raw() - 1} : t.want)});
     if (upto <= t.done) continue;

@@ -163,6 +163,10 @@ class PastReader {
   void ask_values(Time now, Effects& fx);
   void from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
   void give_up(Time now, Effects& fx);
+  // All holes of the history are as old as the reader, so their waits for the judge do not add up.
+  [[nodiscard]] bool has_searched(Time now, Time since) const {
+    return now - (live_ ? since : began_) >= context_.config.give_up_after;
+  }
   void ask(Time now, Effects& fx);
 
   const Context context_;

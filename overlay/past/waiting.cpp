@@ -71,7 +71,7 @@ bool PastReader::hopeless(Time now, const Track& t) {
       const bool was_searched = has_forgone(*cause);
       if (!was_searched && now - t.waits_since < context_.config.unsure_after) return false;
       wants_ends_until_ = now + context_.config.again_after;
-      return (was_searched || now - t.waits_since >= context_.config.give_up_after) &&
+      return (was_searched || has_searched(now, t.waits_since)) &&
              context_.lost_upto(now, awaited.stream, {awaited.seq, awaited.seq}) >= awaited.seq;
     }
     if (cause == &t) return true;

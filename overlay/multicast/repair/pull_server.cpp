@@ -13,6 +13,27 @@
 
 namespace boato {
 
+namespace {
+
+// The first events of a range, if this replica has only later ones. Without their denial, a LossJudge must
+// search for the end of the hole.
+std::optional<SeqRange> absent_head(const MulticastContext& context, StreamIndex stream, SeqRange range) {
+  const KeptStream* kept = context.kept ? context.kept->find(context.streams[stream].tag()) : nullptr;
+  if (!kept || kept->stored.accounted(range.first)) return std::nullopt;
+  SeqRange head = range;
+  kept->stored.each_hole(range, [&](SeqRange hole) {
+    head = hole;
+    return false;
+  });
+  context.cache.each(context.slot, stream, head, [&](const CachedBatch& cached) {
+    head.last = seq_before(cached.first);
+    return false;
+  });
+  return head.first <= head.last && head.last < range.last ? std::optional{head} : std::nullopt;
+}
+
+}  // namespace
+
 void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effects& fx) {
   if (!well_formed_have(pull.streams)) return refuse_malformed(context_, from, fx);
   store_read_.reset();
@@ -56,6 +77,8 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
         fx.drop(DropReason::put_off, context_.tag, from.peer);
         break;
       }
+      if (const auto head = absent_head(context_, *stream, run); head && requested == run.count())
+        not_cached(entry.tag, seq_before(run.first), std::span{&*head, 1});
       if (!answer_from_cache(*stream, run, answer, fx))
         not_cached(entry.tag, seq_before(run.first), std::span{&run, 1});
     }
