@@ -330,6 +330,12 @@ void OrderLog::let_go(const StreamKey& stream, Seq upto) {
     at->second.gone = std::max(at->second.gone, upto);
 }
 
+bool OrderLog::has_pending_payload() const {
+  for (std::size_t i = 0; i < queue_.size(); ++i)
+    if (const Stream& s = queue_[i]->second; waits(s) && s.held > s.gone) return true;
+  return false;
+}
+
 bool OrderLog::gone(std::uint64_t lsn) const {
   if (lsn <= base()) return true;
   const Slot& s = slot(lsn);

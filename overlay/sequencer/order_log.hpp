@@ -69,6 +69,8 @@ class OrderLog {
 
   // Decided up to here. Returns whether that is news.
   bool commit(std::uint64_t upto);
+  // Whether an event without an entry still has its payload here.
+  [[nodiscard]] bool has_pending_payload() const;
   // Payload up to `upto` has been let go here.
   void let_go(const StreamKey& stream, Seq upto);
   [[nodiscard]] bool gone(std::uint64_t lsn) const;  // this entry, or its payload

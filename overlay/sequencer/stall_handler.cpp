@@ -9,7 +9,11 @@ namespace boato::sequencer {
 bool StallHandler::has_reason_to_wait() const {
   // A learner only waits for entries.
   if (!slots_.is_voter()) return progress_.is_any_ahead();
-  if (committer_.has_backlog() || progress_.is_any_ahead() || changer_.is_change_pending()) return true;
+  // A leader cannot number events that have expired in the memory of its followers.
+  const bool has_backlog =
+      committer_.has_backlog() &&
+      (log_.tail() > log_.committed() || log_.has_pending_payload() || !slots_.link(epoch_.leader()));
+  if (has_backlog || progress_.is_any_ahead() || changer_.is_change_pending()) return true;
   if (monitor_.is_probing() || epoch_.role() == VoterRole::transferring) return true;
   if (epoch_.is_leader()) {
     // The leader sees to it that every linked voter has the whole log, since the last frame may have been

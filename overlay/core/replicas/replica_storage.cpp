@@ -87,9 +87,11 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
     return peer_.fx.drop(DropReason::streams_full, topic.tag, seen->batch.publisher, seen->batch.count);
   }
   log.keep(now, tag, seen->batch, seen->bytes, journal_of(topic), peer_.fx);
-  // Repair has given up on earlier events while their stream had no name, so no catch-up wants them yet.
+  // Repair may have given up on earlier events while no catch-up could want them.
   const Stream& stream = topic.streams[seen->stream];
-  if (const Seq before = seq_before(seen->batch.first); is_new && before > Seq{} && stream.frontier() > Seq{})
+  const Seq hole = next(log.stored_upto(tag));
+  if (const Seq before = seq_before(seen->batch.first);
+      before > Seq{} && stream.frontier() > Seq{} && (is_new || log.lacks(tag, {hole, hole})))
     topic.replication->catch_up->want(now, tag, stream.key(), std::min(before, stream.frontier()));
   log.tell(peer_.fx);
 }
