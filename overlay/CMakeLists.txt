@@ -172,6 +172,7 @@ target_sources(boato PRIVATE
   order/causal.cpp
   order/fifo.cpp
   order/heads.cpp
+  order/merged_runs.cpp
   order/outlets.cpp
   order/numbered_run.cpp
   order/run_search.cpp
@@ -231,6 +232,7 @@ target_sources(boato PRIVATE
   core/delivery/absence_watch.cpp
   core/delivery/delivery_pipeline.cpp
   core/delivery/history_readers.cpp
+  core/delivery/number_server.cpp
   core/delivery/voter_queries.cpp
   core/directory/directory_follower.cpp
   core/directory/lease_keeper.cpp
@@ -290,6 +292,7 @@ target_sources(boato PRIVATE
   core/streams/stream_refusals.cpp
   core/streams/stream_retirer.cpp
   core/topics/idle_streams.cpp
+  core/topics/number_poller.cpp
   core/topics/pattern_set.cpp
   core/topics/publish_path.cpp
   core/topics/replica_opener.cpp

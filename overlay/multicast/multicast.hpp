@@ -214,6 +214,7 @@ class Multicast {
   [[nodiscard]] bool precedes_subscription(Time now, const Voucher::Moved& lost, Effects& fx) {
     return start_positions_.classify(now, lost, fx);
   }
+  void report_unproven(Time now, Effects& fx) { start_positions_.report_unproven(now, fx); }
   void clear_moved() { sparse_.clear_moved(); }
   [[nodiscard]] Time orphans_revealed_at() const { return sparse_.orphans_revealed_at(); }
 
@@ -239,6 +240,10 @@ class Multicast {
   // The flags wire::view_mesh and wire::view_finger of the link.
   [[nodiscard]] std::uint32_t roles(LinkId link) const;
   [[nodiscard]] LeafFeeder& feeder() { return feeder_; }
+  // Accounts for announcements of an order channel whose numbers have come with a poll.
+  void pass_announcements(Time now, const HaveEntry& entry) {
+    static_cast<void>(sparse_.on_parent(now, entry, 0));
+  }
   // This leaf's parent has admitted it.
   void set_parent(Time now, LinkId parent, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::LeafFrontiers& m, Effects& fx);

@@ -11,7 +11,7 @@ namespace boato {
 
 struct Census {
   std::int32_t filtered = 0;  // Their entry has a predicate.
-  std::int32_t at_sites = 0;
+  std::int32_t at_sites = 0, polling = 0;
   std::int32_t leaves = 0, filtered_leaves = 0;  // The other counts omit them.
 
   std::int32_t older = 0;  // They lack wire::flag_routes.
@@ -24,6 +24,7 @@ struct Census {
       return;
     }
     filtered += member.interest == Interest::predicate ? step : 0;
+    polling += (member.flags & wire::flag_polls) != 0 ? step : 0;
     at_sites += member.site != 0 ? step : 0;
     older += (member.flags & wire::flag_routes) == 0 ? step : 0;
   }

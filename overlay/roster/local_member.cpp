@@ -13,12 +13,13 @@ namespace boato {
 
 bool LocalMember::has_interest_and_role(const OwnEntry& own) const {
   const std::string_view interest = record_ ? record_->interest_text() : std::string_view{};
-  return interest == own.interest && replica_ == own.replica && parent_ == own.parent;
+  return interest == own.interest && replica_ == own.replica && parent_ == own.parent && polls_ == own.polls;
 }
 
 void LocalMember::set(Time now, const OwnEntry& own) {
   replica_ = own.replica;
   parent_ = own.parent;
+  polls_ = own.polls;
   resumption_ = own.resumption;
   version_ = std::max(version_, own.after_version);
   sign(now, own.interest, own.attributes, 0);
@@ -59,6 +60,7 @@ void LocalMember::sign(Time now, std::string_view interest, Bytes attributes, st
   version_ = std::max(version_ + 1, static_cast<std::uint64_t>(now.time_since_epoch().count()));
   if (replica_) flags |= wire::flag_replica;
   if (parent_) flags |= wire::flag_replica | wire::flag_parent;
+  if (polls_) flags |= wire::flag_polls;
   flags |= ctx_.status.has_sponsor() ? self.flags : self.flags & ~std::uint32_t{wire::flag_leaf};
   const wire::RosterEntry entry{ctx_.topic, self.addresses, flags, interest, attributes};
   std::array<std::byte, wire::statement_bytes_max> buffer;

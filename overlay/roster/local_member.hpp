@@ -21,6 +21,7 @@ struct OwnEntry {
   wire::Resumption resumption{};
   std::uint64_t after_version = 0;  // The entry gets a higher version than this.
   bool parent = false;              // It receives all events for its leaves.
+  bool polls = false;               // It polls for sequence numbers.
 };
 
 class LocalMember {
@@ -58,7 +59,7 @@ class LocalMember {
   RosterDisseminator& disseminator_;
   RecordRef record_;  // The record also holds the interest and the attributes.
   wire::Resumption resumption_;
-  bool replica_ = false, parent_ = false;
+  bool replica_ = false, parent_ = false, polls_ = false;
   std::uint64_t version_ = 0;
   Time refresh_at_ = never;
 };

@@ -107,6 +107,9 @@ const Roster::Split& Roster::split() const {
   if (std::exchange(split_.revision, revision_) == revision_) return split_;
   split_.routers.clear();
   split_.leaves.clear();
+  split_.listeners.clear();
+  std::ranges::copy_if(all(), std::back_inserter(split_.listeners),
+                       [this](const RingMember& member) { return listens(*member.record); });
   for (const RingMember& member : all())
     if (!is_leaf(*member.record))
       split_.routers.push_back(member);

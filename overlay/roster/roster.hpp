@@ -83,6 +83,13 @@ class Roster {
   [[nodiscard]] std::span<const RingMember> routers() const {
     return census_.leaves == 0 ? all() : split().routers;
   }
+  // The routers that get the announcements of an order channel.
+  [[nodiscard]] std::span<const RingMember> listeners() const {
+    return census_.polling == 0 ? routers() : split().listeners;
+  }
+  [[nodiscard]] bool listens(const MemberRecord& member) const {
+    return !is_leaf(member) && (member.flags & wire::flag_polls) == 0;
+  }
   [[nodiscard]] std::span<const RingMember> receiving_leaves() const {
     return census_.leaves == 0 ? std::span<const RingMember>{} : split().leaves;
   }
@@ -166,7 +173,7 @@ class Roster {
  private:
   struct Split {
     std::uint64_t revision = 0;
-    std::vector<RingMember> routers, leaves;
+    std::vector<RingMember> routers, leaves, listeners;
   };
   const Split& split() const;
   Merge merge_one(Time now, const MemberRecord* record);

@@ -112,6 +112,8 @@ enum class Kind : std::uint8_t {
   address_check = 146,
   address_verdict = 147,
   known_generation = 148,  // sequencer: the highest log generation that a member knows
+  numbers_ask = 149,       // sequencer: a filtering member polls for sequence numbers
+  numbers = 150,
   // access control
   access_digest = 152,
   access_fetch = 153,

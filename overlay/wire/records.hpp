@@ -30,9 +30,10 @@ enum PeerFlags : std::uint32_t {
   flag_groups = 65536,     // as a voter, understands event_group.hpp
   flag_denials = 131072,   // as a publisher, does not deny events that it still sends to the replicas
   flag_leaf = 262144,      // a guest with one parent; in a roster entry: the parent serves it in this topic
-  flag_serves_leaves = 524288,  // understands leaf_messages.hpp
+  flag_serves_leaves = 524288,  // understands leaf_messages.hpp and number_messages.hpp
   flag_parent = 1048576,        // roster entry, with flag_replica: it receives every event for its leaves
   flag_outbox = 2097152,        // may send the events of its earlier incarnations
+  flag_polls = 4194304,         // roster entry: it polls for sequence numbers, and needs no announcements
 };
 // The flags that every peer of this release has.
 inline constexpr std::uint32_t release_flags = flag_lifecycle | flag_circuits | flag_introduces |

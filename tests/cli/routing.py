@@ -3,11 +3,13 @@
 """A node receives about what its filters match, in every kind of topic, and says so if it does not."""
 import json
 import subprocess
+import time
 
 from harness import Control, LabTest, as_lines, await_links, create_topic, main, payloads, until
 from harness.traffic import EVENT_BYTES, DeviceFollower
 
 DISK = ("--durability", "disk")
+ANNOUNCEMENT_BYTES = 150
 SHARE_MAX = 0.25  # Without routing it is above 1. A slow machine makes small batches, which cost more.
 
 
@@ -56,6 +58,24 @@ class Filters(LabTest):
         self.assertEqual([(event["number"], event["payload"]) for event in filtered.objects("event")],
                          [(5 * turn + 5, f"yes {turn}") for turn in range(6)])
         self.assertEqual(filtered.objects("gap"), [])
+
+    def test_a_slow_ordered_stream_brings_few_of_its_announcements(self):
+        leaf = self.lab.node("leaf", "--leaf", join=self.nodes[0])
+        for node, contract in ((self.edge, ("--order", "total")), (self.edge, ("--reliability", "uniform")),
+                               (leaf, ("--order", "total", *DISK))):
+            with self.subTest(node=node.name, contract=contract):
+                topic = f"{node.name}-{contract[1]}"
+                self.create(topic, *contract)
+                follower = DeviceFollower(node, topic, 1, event_bytes=1)
+                publisher = Control(self.lab, self.nodes[0].name)
+                for number in range(300):
+                    publisher.request(**follower.event(number), receipt="all")
+                    publisher.outcome()
+                    time.sleep(0.01)
+                follower.await_matches(300)
+                self.assertLess(node.info(topic)["bytes_received"], 300 * ANNOUNCEMENT_BYTES / 2)
+        last = leaf.sub("leaf-total", "--from", "last:1")
+        last.need(lambda: payloads(last) == ["299"], "a reader beside the filter")
 
     def test_a_guest_that_publishes_much_is_routed(self):
         filtered = self.edge.sub("t", "-w", "$size = 4")

@@ -31,7 +31,8 @@ def cpu_seconds(node):
 class DeviceFollower:
     """Subscriptions at one node, each for the events of one device. One published event in a hundred matches."""
 
-    def __init__(self, node, topic, devices, by_name=False, **options):
+    def __init__(self, node, topic, devices, by_name=False, event_bytes=EVENT_BYTES, **options):
+        self.event_bytes = event_bytes
         self.node, self.topic, self.devices, self.by_name = node, topic, devices, by_name
         self.control = Control(node.lab, node.name)
         self.control.exchange(({"do": "sub", **self.selection(device), **options} for device in range(devices)),
@@ -46,7 +47,7 @@ class DeviceFollower:
         """The first event matches."""
         device = f"dev-{number * 7919 // 100 % self.devices:05}" if number % 100 == 0 else f"other-{number % 97}"
         return {"do": "pub", "topic": f"{self.topic}/{device}" if self.by_name else self.topic,
-                "payload": f"{number:<{EVENT_BYTES}}", "attrs": {"device": device}}
+                "payload": f"{number:<{self.event_bytes}}", "attrs": {"device": device}}
 
     def publish(self, node, count, rate):
         control = Control(node.lab, node.name)
@@ -83,7 +84,7 @@ class DeviceFollower:
         self.publish(publisher, count, rate)
         self.await_matches(count)
         time.sleep(0.3)  # for the traffic behind the last match
-        return ((socket_bytes(self.node) - received) / (count * EVENT_BYTES),
+        return ((socket_bytes(self.node) - received) / (count * self.event_bytes),
                 (cpu_seconds(self.node) - used) / (count // 100))
 
     def carrier(self):

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/order/numbered_run.hpp"
 
+#include "overlay/order/merged_runs.hpp"
+
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -95,6 +97,22 @@ TEST(Runs, OfStrangersAreRefused) {
   out.varint(1);
   out.varint(0);
   EXPECT_FALSE(well_formed_runs(out.written()));
+}
+
+TEST(MergedRuns, JoinOnlyNeighboursOfOneStreamAndGeneration) {
+  const StreamTag a{1}, own{2};
+  const NumberedRun first{1, 1, 1, a, Seq{1}, 2}, second{1, 2, 3, a, Seq{3}, 1};
+  const std::vector<NumberedRun> apart{{1, 3, 4, a, Seq{4}, 0},   {1, 4, 4, a, Seq{5}, 1},
+                                       {1, 5, 5, own, Seq{1}, 1}, {1, 6, 6, own, Seq{2}, 1},
+                                       {1, 9, 9, a, Seq{6}, 1},   {2, 1, 10, a, Seq{7}, 1}};
+  std::vector<NumberedRun> runs = apart, expected = apart;
+  runs.insert(runs.end(), {second, first, second});
+  expected.insert(expected.begin(), NumberedRun{1, 1, 1, a, Seq{1}, 3});
+
+  std::vector<std::byte> body = merge_runs(runs, own);
+  EXPECT_EQ(read_merged_runs(body), expected);
+  body.pop_back();
+  EXPECT_EQ(read_merged_runs(body), std::nullopt);
 }
 
 }  // namespace

@@ -118,6 +118,7 @@ TEST(Scenarios, Durable) { expect_good("durable", 24); }
 TEST(Scenarios, DurableWithDiskTroubles) { expect_good("durable-faults", 24); }
 TEST(Scenarios, HalvesApartOnDisk) { expect_good("partition-disk", 40); }
 TEST(Scenarios, FiltersOnDisk) { expect_good("select-disk", 300); }
+TEST(Scenarios, FilteringMembersPollForNumbers) { expect_good("select-ordered-faults", 12); }
 TEST(Scenarios, FiltersOnDiskWithTroubles) { expect_good("select-disk-faults", 40); }
 TEST(Scenarios, VotersReturn) {
   for (std::uint64_t seed = 1; seed <= 4; ++seed) expect_good("voters-return", 4, seed);

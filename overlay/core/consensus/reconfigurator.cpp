@@ -286,6 +286,7 @@ void Reconfigurator::adopt_voters(Time now, TopicState& topic, const TopicRecord
   if (TotalOrder* total = topic.delivery.total()) total->follow_others();
   if (UniformGate* gate = topic.delivery.gate()) gate->follow_others();
   channels_.open(now, topic, record);
+  if (topic.members().census().polling > 0) rosters_.announce_role(now, topic);
   for (auto& reader : topic.readers.numbered()) {
     reader->begin_anew(now);
     readers_.read_channel(now, topic, *reader);

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/placeholder.hpp"
@@ -18,6 +19,15 @@ namespace {
 bool has_voted(const PeerContext& peer, const TopicState& channel, const PeerId& sender) {
   const TopicRecord* record = peer.directory.find(channel.application_topic().tag);
   return channel.replication->set.has(sender) || (record && record->had(sender));
+}
+
+// Start positions omit the last events of a crashed publisher, which no quorum has stored. Such events may be
+// older than the subscription.
+bool follows_uncommitted(TopicState& topic, const LinkTable& links, const Puller::Lost& lost) {
+  const UniformGate* gate = topic.delivery.gate();
+  return gate && !topic.delivery.total() && topic.uses.delivers() && lost.why == Puller::Lost::Why::in_vain &&
+         gate->waits(lost.stream, Seq{lost.range.first.raw() - 1}) &&
+         !publisher_is_present(topic.members(), links, lost.key);
 }
 
 // Raises a replica's floor if the run commits a stored checkpoint.
@@ -54,6 +64,7 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   for (auto& reader : topic.readers.numbered()) reader->on_payload(now);
   if (!topic.uses.delivers()) return;
   topic.progress.count(arrived.fresh.events());
+  if (topic.ordering) topic.ordering->poll.on_event(now);
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
                           arrived.fresh.ranges(), peer_.fx);
   // A total order would take the numbers that the batch has skipped for evicted ones.
@@ -80,6 +91,13 @@ void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arr
   topics_.schedule_sequencer(topic);
   release(now, topic);
   if (topic.progress.replaying()) start_total_order(now, topic);
+  polls_.answer_waiting(topic);
+  if (topic.multicast.is_filtered()) topic.ordering->poll.on_announcement(now);
+}
+
+void DeliveryPipeline::on_polled_runs(Time now, TopicState& topic, std::span<const NumberedRun> runs) {
+  for (const NumberedRun& run : runs) apply_run(topic, run);
+  release(now, topic);
 }
 
 void DeliveryPipeline::apply_runs(Time now, TopicState& topic, const wire::BatchView& batch,
@@ -244,15 +262,19 @@ void DeliveryPipeline::report_gap(TopicState& topic, StreamIndex stream, const S
     topic.delivery.on_gap(stream, key, range, expired ? GapReason::expired : GapReason::lost, peer_.fx);
 }
 
-void DeliveryPipeline::report_lost(TopicState& topic, std::span<const Puller::Lost> ranges) {
+void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const Puller::Lost> ranges) {
   resume_revived(topic);
   // If these were the newest announcements, no later number reveals the loss.
   if (topic.is_channel() && !ranges.empty()) queries_.request_newest_number(topic);
   for (const Puller::Lost& lost : ranges) {
-    if (lost.why == Puller::Lost::Why::before_us && !topic.delivery.total())
+    if (lost.why == Puller::Lost::Why::before_us && !topic.delivery.total()) {
       topic.delivery.start_at(lost.stream, lost.range.last, peer_.fx);
-    else
+    } else if (follows_uncommitted(topic, peer_.links, lost)) {
+      topic.multicast.report_unproven(now, peer_.fx);
+      topic.delivery.on_gap(lost.stream, lost.key, lost.range, GapReason::not_for_you, peer_.fx);
+    } else {
       report_gap(topic, lost.stream, lost.key, lost.range, lost.why == Puller::Lost::Why::expired);
+    }
   }
 }
 

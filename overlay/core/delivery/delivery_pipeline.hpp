@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/core/delivery/history_readers.hpp"
+#include "overlay/core/delivery/number_server.hpp"
 #include "overlay/core/delivery/voter_queries.hpp"
 #include "overlay/core/replicas/replica_storage.hpp"
 #include "overlay/multicast/repair/puller.hpp"
@@ -32,11 +33,13 @@ class DeliveryPipeline {
   // Applies frontiers that advanced without events, because the events were filtered, expired or lost.
   void apply_skips(Time now, TopicState& topic);
   // Reports the ranges that repair has given up on.
-  void report_lost(TopicState& topic, std::span<const Puller::Lost> ranges);
+  void report_lost(Time now, TopicState& topic, std::span<const Puller::Lost> ranges);
   // Applies announcements of new voters that arrived before this peer learned of the reconfiguration.
   void apply_early_numbers(Time now, TopicState& channel);
   void on(Time now, const LinkInfo& from, const wire::Decided& message);
   void on(const LinkInfo& from, const wire::KnownGeneration& message);
+  void on(const LinkInfo& from, const wire::NumbersAsk& message) { polls_.on(from, message); }
+  void on_polled_runs(Time now, TopicState& topic, std::span<const NumberedRun> runs);
   void on_newest_number(Time now, const LinkInfo& from, TopicState& channel, const wire::StartTell& tell);
   void on_deadline(Time now, TopicState& topic);
 
@@ -67,6 +70,7 @@ class DeliveryPipeline {
   const ReplicaStorage& storage_;
   HistoryReaders& readers_;
   VoterQueries queries_;
+  NumberServer polls_{peer_, topics_};
 };
 
 }  // namespace boato

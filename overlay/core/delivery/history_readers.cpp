@@ -194,7 +194,10 @@ void HistoryReaders::advance(Time now, TopicState& topic, Reading& reading) {
   // A peer without links waits only after its start, and not again for each reader.
   const Time waits_from = peer_.links.size() == 0 ? peer_.started : reading.opened;
   const bool record_known = peer_.bootstrapped() || now >= waits_from + peer_.bootstrap_timeout();
-  if (!record_known || !topics_.ready(topic.tag) || (reading.cursor && !reading.cursor->attached())) {
+  const auto& ordering = topic.application_topic().ordering;
+  const bool polls = ordering && ordering->poll.mode != NumberPoll::Mode::off;
+  if (!record_known || !topics_.ready(topic.tag) || polls ||
+      (reading.cursor && !reading.cursor->attached())) {
     reading.look_at = now + start_poll_interval;
     return;
   }

@@ -20,7 +20,8 @@ namespace {
 bool is_event_traffic(wire::Kind kind) {
   return kind == wire::Kind::cast || kind == wire::Kind::taken || kind == wire::Kind::taken_runs ||
          kind == wire::Kind::pull || kind == wire::Kind::repair || kind == wire::Kind::cast_to ||
-         kind == wire::Kind::past_read || kind == wire::Kind::past_give || kind == wire::Kind::direct;
+         kind == wire::Kind::past_read || kind == wire::Kind::past_give || kind == wire::Kind::direct ||
+         kind == wire::Kind::numbers_ask || kind == wire::Kind::numbers;
 }
 
 // Repair would fetch the event too. It leaves alone the streams that no member advertises.
@@ -374,6 +375,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::order_snapshot: return to_sequencer<wire::OrderSnapshot>(f);
     case Kind::decided: return to<wire::Decided>(delivery_, f);
     case Kind::known_generation: return to<wire::KnownGeneration>(delivery_, f);
+    case Kind::numbers_ask: return to<wire::NumbersAsk>(delivery_, f);
+    case Kind::numbers: return to<wire::Numbers>(poller_, f);
 
     case Kind::past_ask: return to<wire::PastAsk>(history_, f);
     case Kind::past_tell: return to<wire::PastTell>(history_, f);

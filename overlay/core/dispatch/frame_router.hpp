@@ -22,6 +22,7 @@
 #include "overlay/core/streams/cache_trimmer.hpp"
 #include "overlay/core/streams/stream_refusals.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
+#include "overlay/core/topics/number_poller.hpp"
 #include "overlay/multicast/repair/waiting_repairs.hpp"
 #include "overlay/roster/farewell.hpp"
 
@@ -149,6 +150,7 @@ class FrameRouter {
   WaitingRepairs repairs_;
   PublisherRates rates_{peer_.config.access};
   StreamRetirer retirer_{peer_};
+  NumberPoller poller_{peer_, topics_, delivery_, rosters_};
   StreamRefusals refusals_{peer_, topics_};
   CacheTrimmer cache_trimmer_{peer_, topics_};
 };

@@ -27,7 +27,7 @@ void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
   rosters_.apply_roster_changes(now, topic);
   lost_.clear();
   if (topic.multicast.next_deadline() <= now) topic.multicast.on_deadline(now, repairs_waiting, fx, lost_);
-  delivery_.report_lost(topic, lost_);
+  delivery_.report_lost(now, topic, lost_);
   // The replica log goes on looking for these events, because later ones wait for them.
   for (const Puller::Lost& lost : lost_)
     if (topic.replica() && lost.key != StreamKey{})
@@ -62,6 +62,7 @@ void TopicTimers::run_ordering(Time now, TopicState& topic) {
   }
   if (topic.ordering->position_deadline() <= now) delivery_.on_position_known(now, topic);
   if (topic.ordering->scan.next_deadline() <= now) channels_.request_scan(topic);
+  if (topic.ordering->poll.due <= now) poller_.on_deadline(now, topic);
 }
 
 void TopicTimers::run_readers(Time now, TopicState& topic) {

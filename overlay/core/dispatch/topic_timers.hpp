@@ -5,6 +5,7 @@
 #include "overlay/base/turns.hpp"
 #include "overlay/core/consensus/reconfigurator.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
+#include "overlay/core/topics/number_poller.hpp"
 #include "overlay/multicast/repair/waiting_repairs.hpp"
 
 namespace boato {
@@ -43,6 +44,7 @@ class TopicTimers {
   TopicManager& manager_;
   Reconfigurator& reconfigurator_;
   StreamRetirer retirer_{peer_};
+  NumberPoller poller_{peer_, topics_, delivery_, rosters_};
   Turns idle_retries_{std::chrono::milliseconds{1}, 256};
   std::vector<Puller::Lost> lost_;  // scratch space
 };

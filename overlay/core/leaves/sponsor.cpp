@@ -85,6 +85,7 @@ void Sponsor::attach(TopicState& topic, const LinkInfo& link, const MemberRecord
   topic.multicast.feeder().attach(link, entry, stream, resumes, peer_.fx);
   if (!topic.ordering) return;
   LeafFeeder& numbers = topic.channel().multicast.feeder();
+  if ((entry.flags & wire::flag_polls) != 0) return numbers.detach(link.peer);
   numbers.set_numbered_streams(streams_numbered_in);
   numbers.attach(link, entry, stream, resumes, peer_.fx);
 }

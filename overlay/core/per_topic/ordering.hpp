@@ -8,6 +8,7 @@
 #include "overlay/core/per_topic/condition_scan.hpp"
 #include "overlay/core/per_topic/generation_report.hpp"
 #include "overlay/core/per_topic/log_rebuilder.hpp"
+#include "overlay/core/per_topic/number_polls.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
@@ -55,7 +56,7 @@ class Ordering {
 
   [[nodiscard]] Time next_deadline() const {
     return std::min({voter_ ? voter_->next_deadline() : never, position_deadline_, scan.next_deadline(),
-                     report.next_deadline()});
+                     report.next_deadline(), poll.due});
   }
 
   AnnouncedRuns announced;
@@ -63,6 +64,8 @@ class Ordering {
   std::optional<LogRebuilder> rebuilder;
   bool journal_is_lost = false;  // The store had a damaged voter journal, or was rescued without one.
   GenerationReport report;
+  NumberPoll poll;
+  std::map<LinkId, WaitingPoll> waiting_polls;
 
  private:
   TopicState& channel_;

@@ -12,7 +12,10 @@ std::optional<CommonTopic> SharedTopics::describe(const TopicState& topic, const
   const MemberRecord* member = topic.members().find(peer);
   if (!member || topic.members().is_leaf(*member) || topic.roster().has_sponsor()) return std::nullopt;
   const bool streams =
-      topic.multicast.comparable() && (topic.is_channel() || member->interest != Interest::nothing);
+      topic.multicast.comparable() &&
+      (topic.is_channel() ? topic.members().listens(*member) &&
+                                topic.application_topic().ordering->poll.mode != NumberPoll::Mode::on
+                          : member->interest != Interest::nothing);
   return CommonTopic{topic.tag, streams ? topic.streams.digest(topic.multicast.shared_with(peer)) : 0,
                      !topic.is_channel() ? topic.members().digest() : 0};
 }

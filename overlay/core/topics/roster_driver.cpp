@@ -33,6 +33,7 @@ bool may_be_receiver(Time now, const PeerContext& peer, const MemberRecord& memb
 }
 
 void on_own_entry_changed(Time now, TopicState& topic) {
+  if (topic.ordering) topic.ordering->poll.review(now);
   if (topic.multicast.on_own_entry_changed(now) && topic.delivery.total())
     topic.delivery.total()->forget_filtered();
 }
@@ -57,7 +58,8 @@ OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
           topic.replica(),
           topic.own_stream.resumption(),
           left_version_,
-          static_cast<bool>(topic.leaves)};
+          static_cast<bool>(topic.leaves),
+          topic.ordering && topic.ordering->poll.mode == NumberPoll::Mode::on};
 }
 
 std::vector<RecordRef> RosterDriver::keep_verified_contacts(Time now, const TopicRecord& record) const {
@@ -179,6 +181,10 @@ std::string RosterDriver::obstacle_to_routing(const TopicState& topic) const {
 
 void RosterDriver::announce_interest(Time now, TopicState& topic) {
   topic.interest.announce();
+  announce_role(now, topic);
+}
+
+void RosterDriver::announce_role(Time now, TopicState& topic) {
   if (!topic.role.joined() || !topic.wants_events() || topic.roster().announces(own_entry(topic))) return;
   topic.roster().update_entry(now, own_entry(topic), peer_.fx);
   apply_roster_changes(now, topic);

@@ -43,6 +43,8 @@ class RosterDriver {
   // Why this peer gets every event of the topic, whatever its filter is. Empty: it does not.
   [[nodiscard]] std::string obstacle_to_routing(const TopicState& topic) const;
   void announce_interest(Time now, TopicState& topic);
+  // Signs a new entry if the present one is outdated.
+  void announce_role(Time now, TopicState& topic);
   // Attributes are announced at most once in CoreConfig::attributes_every.
   void on_attributes_changed(Time now);
   void announce_pending_attributes(Time now);

@@ -185,7 +185,10 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
       topic.replication->links.stop();
   }
   update_delivery(topic);
-  if (topic.ordering) channels_.start(now, topic);
+  if (topic.ordering) {
+    channels_.start(now, topic);
+    topic.ordering->poll.review(now);
+  }
   if (topic.role.outside())
     rosters_.find_entry(now, topic);
   else if (!topic.role.joined())

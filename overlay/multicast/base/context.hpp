@@ -17,6 +17,7 @@
 namespace boato {
 
 // What the parts of one topic's multicast look at. All of it outlives them.
+
 struct MulticastContext {
   const MulticastConfig& config;
   const Self& self;
@@ -82,10 +83,10 @@ struct MulticastContext {
   }
   [[nodiscard]] std::uint64_t own_place() const { return ring_place(self.id); }
   [[nodiscard]] std::span<const RingMember> receivers() const {
-    return to_all ? roster.routers() : roster.receivers();
+    return to_all ? roster.listeners() : roster.receivers();
   }
   [[nodiscard]] bool receives(const MemberRecord& member) const {
-    return to_all ? !roster.is_leaf(member) : roster.receives(member);
+    return to_all ? roster.listens(member) : roster.receives(member);
   }
   // This peer is a leaf, and all its events of the topic pass through its parent.
   [[nodiscard]] bool has_sponsor() const {

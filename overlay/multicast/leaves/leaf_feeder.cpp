@@ -32,9 +32,10 @@ void LeafFeeder::attach(const LinkInfo& link, const MemberRecord& entry, StreamT
   if (leaves_.empty())
     context_.streams.each([&](StreamIndex, const Stream& s) { streams_[s.tag()].head = s.highest(); });
   Leaf& leaf = leaves_[ring_place(link.peer)];
+  leaf.polls = (entry.flags & wire::flag_polls) != 0;
   if (leaf.link == link.id && leaf.filter == filter) return;
   if (context_.to_all && leaf.link == link.id) report_skipped(std::nullopt, fx);
-  leaf = {link.id, stream, filter, ++epoch_};
+  leaf = {link.id, stream, filter, ++epoch_, false, leaf.polls};
   if (resumes) report_heads(leaf, fx);
 }
 
@@ -128,6 +129,7 @@ void LeafFeeder::report_skipped(std::optional<StreamTag> only, Effects& fx) {
   if (moved.empty()) return;
   std::array<std::byte, leaf_frontiers_bytes_max> buffer;
   for (const auto& [place, leaf] : leaves_) {
+    if (leaf.polls) continue;
     HaveWriter writer{buffer};
     for (const auto& [stream, progress] : moved) {
       const SeqRange run = progress->skipped(place, leaf, progress->head);

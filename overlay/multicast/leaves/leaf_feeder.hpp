@@ -49,6 +49,7 @@ class LeafFeeder {
     std::uint16_t filter = 0;  // 0: it gets no events
     std::uint64_t epoch = 0;   // Its filter has been applied since then.
     bool has_missed = false;
+    bool polls = false;  // It asks for the skipped events when it has their sequence numbers.
   };
   struct Progress {
     Seq head;  // All leaves have been served up to here.

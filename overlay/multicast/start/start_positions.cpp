@@ -116,7 +116,9 @@ void StartPositions::classify(Time now, Puller::Lost& lost, Effects& fx) {
 bool StartPositions::classify(Time now, const Voucher::Moved& lost, Effects& fx) {
   // A publisher sends a filtered stream directly, so its first live event says nothing about earlier ones.
   first_live_.erase(context_.streams[lost.stream].tag());
-  if (!lost.is_first || lost.expired || !may_predate_subscription(lost.stream, lost.lost)) return false;
+  if (!lost.is_first || (lost.expired && context_.streams[lost.stream].named()) ||
+      !may_predate_subscription(lost.stream, lost.lost))
+    return false;
   report_unproven(now, fx);
   return true;
 }

@@ -29,6 +29,10 @@ std::span<const SeqRange> as_runs(const SeqRange& range) {
 void StartServer::on(Time now, const LinkInfo& from, const wire::StartAsk& ask, Effects& fx) const {
   // In a topic with replicas, only they know where the history begins.
   if (ask.early && context_.replicas && !context_.kept) return;
+  // A member that polls for sequence numbers does not know the newest one.
+  if (const MemberRecord* own = context_.to_all ? context_.roster.find(context_.self.id) : nullptr;
+      own && !context_.receives(*own))
+    return fx.send(from.id, Flow::control, wire::HaveNot{context_.tag, {}});
   // A member that has not started knows few streams. If its answer counted as complete, the requester would
   // wait for all other streams from their first events.
   if (participation_.started() || BOATO_MUTANT(mutant::newcomer_serves_start_positions))
