@@ -80,6 +80,8 @@ void HistoryChecker::check_replays(const Events& events) const {
     if (!cluster_.peers.serving(reader.process) || cluster_.readers.catching_up(reader)) continue;
     const auto accounted_for = [&](Seq seq) {
       return received_or_evicted(reader, events.stream, seq) ||
+             ghost_.reported_beyond_retention(reader.process.peer, events.topic.ghost_index, events.stream,
+                                              seq, reader.id) ||
              ghost_.refused(events.topic.ghost_index, events.stream, seq);
     };
     if (const auto missing = first_missing(events, reader.filter, accounted_for))

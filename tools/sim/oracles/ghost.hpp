@@ -171,6 +171,10 @@ class Ghost {
       if (sessions_[i].ended == never && sessions_[i].ready < at) f(sessions_[i].peer);
   }
 
+  // The reader got a gap for the event when that was older than the retention. A returning publisher may
+  // still store it.
+  [[nodiscard]] bool reported_beyond_retention(std::uint32_t peer, std::uint32_t topic, const StreamKey& key,
+                                               Seq seq, ReaderId reader);
   // Whether the session of this peer in a topic that is open has had the event.
   [[nodiscard]] bool got(std::uint32_t peer, std::uint32_t topic, const StreamKey& key, Seq seq,
                          ReaderId reader = {});

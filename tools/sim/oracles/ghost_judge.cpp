@@ -59,6 +59,16 @@ bool Ghost::is_excused(const Session& session, const NumberJudge::Event& e) cons
       topic.sessions, [&](std::uint32_t other) { return sessions_[other].ended == never && got(other, e); });
 }
 
+bool Ghost::reported_beyond_retention(std::uint32_t peer, std::uint32_t topic, const StreamKey& key, Seq seq,
+                                      ReaderId reader) {
+  const std::uint32_t session = session_of(peer, topic, reader),
+                      stream = stream_of(topic, key.publisher, key.incarnation);
+  const Duration retention = topics_[topic].contract.retain_for;
+  if (!long_faults_end_ || session == none || stream == none || retention == Duration{0}) return false;
+  const Time reported = reported_at(sessions_[session], {stream, seq.raw()});
+  return reported != never && reported - streams_[stream].events[seq.raw() - 1].at >= retention;
+}
+
 void Ghost::judge_readiness(Time now) {
   for (const Session& session : sessions_) {
     if (session.ended != never || session.ready != never) continue;

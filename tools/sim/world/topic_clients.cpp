@@ -105,7 +105,8 @@ void TopicClients::open_now(const SimPeer& peer, const TopicUse& use, Use purpos
         open_retry_interval, [this, &peer, process = peer.process(), use, purpose] {
           if (!cluster_.peers.staying(process) || !cluster_.subscriptions.uses(peer.index(), use.topic))
             return;
-          open_now(peer, use, purpose);
+          const auto& filter = cluster_.subscriptions.find(peer.index(), use.topic)->filter;
+          open_now(peer, {use.topic, use.subscribe, use.publish, filter}, purpose);
           stepper_.finish_step(peer);
         });
   }
