@@ -62,6 +62,7 @@ target_sources(boato PRIVATE
   membership/neighbour_finder.cpp
   membership/partition_healer.cpp
   membership/passive_view.cpp
+  membership/log_start.cpp
   membership/placement_rule.cpp
   membership/redialer.cpp
   membership/replica_history.cpp

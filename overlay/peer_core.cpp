@@ -6,6 +6,7 @@
 #include "overlay/core/core_parts.hpp"
 #include "overlay/core/replicas/stored_announcements.hpp"
 #include "overlay/membership/amendments.hpp"
+#include "overlay/membership/log_start.hpp"
 #include "overlay/membership/placement_rule.hpp"
 
 namespace boato {
@@ -299,6 +300,15 @@ Result<void, Errc> PeerCore::update_topic(Time now, std::string_view name, const
                                  core->peer.active_links(), core->peer.fx);
   core->finish_step(now);
   return {};
+}
+
+void PeerCore::raise_log_start(Time now, TopicTag tag, std::uint64_t generation, std::uint64_t first) {
+  const Step core = step(now);
+  const TopicRecord* record = core->peer.directory.find(tag);
+  if (!record || log_start_of(*record) >= LogFloor{generation, first, first}) return;
+  core->peer.directory.configure(now, tag, sign_log_start(core->peer.self, *record, generation, first),
+                                 core->peer.active_links(), core->peer.fx);
+  core->finish_step(now);
 }
 
 Result<void, Errc> PeerCore::recover_topic(Time now, std::string_view name, const PeerId& survivor) {

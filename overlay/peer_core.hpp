@@ -219,6 +219,8 @@ class PeerCore {
   // Errors: no_such, not_allowed (the topic is implicit or in a domain, or the result is not a supported
   // contract).
   Result<void, Errc> update_topic(Time now, std::string_view name, const Contract& contract);
+  // Lets the replicas delete the events below `first`, unless their log has a later generation.
+  void raise_log_start(Time now, TopicTag tag, std::uint64_t generation, std::uint64_t first);
   // Makes `survivor` the only replica, without a quorum. Errors: no_such, not_allowed (the topic has no
   // replicas, or has been recovered too often).
   Result<void, Errc> recover_topic(Time now, std::string_view name, const PeerId& survivor);

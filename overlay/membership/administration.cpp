@@ -3,6 +3,7 @@
 
 #include "overlay/base/system_topics.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/membership/log_start.hpp"
 
 #include <algorithm>
 
@@ -29,7 +30,7 @@ std::optional<std::string> administered_by(const Crypto& crypto, const Directory
   if (statement.type == Type::topic_genesis) return declared_by(crypto, directory, record, statement);
   const bool changes = statement.type == Type::topic_tombstone || statement.type == Type::topic_update ||
                        statement.type == Type::topic_recovery || statement.type == Type::topic_placement ||
-                       statement.type == Type::topic_history ||
+                       statement.type == Type::topic_history || statement.type == Type{log_start_extension} ||
                        statement.type >= Type{first_binding_extension};
   if (!record || !changes) return std::nullopt;
   // The replicas of a topic in memory recover it by themselves.

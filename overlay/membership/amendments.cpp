@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/membership/amendments.hpp"
 
+#include <boato/compaction_policy.hpp>
+
 #include "overlay/effects/signing.hpp"
 #include "overlay/membership/placement_rule.hpp"
 #include "overlay/wire/contract.hpp"
@@ -12,6 +14,27 @@
 
 namespace boato {
 namespace {
+
+// An update with this version or a higher one makes the topic a compacted one. It wins against every update
+// from before that change, so the change cannot be undone.
+constexpr std::uint64_t compacting_version = std::uint64_t{1} << 32;
+
+// Release 0.3.0 skips the appended fields.
+struct CompactingUpdate {
+  wire::TopicUpdate update;
+  bool keeps_outdated = false;
+  std::uint64_t delay_us = 0, tombstones_us = 0, since = 0;
+  static constexpr auto fields =
+      wire::Fields<&CompactingUpdate::update, &CompactingUpdate::keeps_outdated, &CompactingUpdate::delay_us,
+                   &CompactingUpdate::tombstones_us, &CompactingUpdate::since>{};
+};
+
+CompactionPolicy updated_policy(Bytes body) {
+  CompactingUpdate update;
+  if (!wire::decode_record(body, update)) return {};
+  return {update.keeps_outdated, Duration{static_cast<Duration::rep>(update.delay_us)},
+          Duration{static_cast<Duration::rep>(update.tombstones_us)}, update.since};
+}
 
 template <class Body>
 std::vector<std::byte> sign_amendment(const Self& self, wire::StatementType type, std::uint64_t version,
@@ -26,11 +49,23 @@ bool is_newer_update(const wire::StatementView& statement, const ContractUpdate&
 
 }  // namespace
 
+bool may_change_cleanup(const Contract& contract) {
+  return contract.domain.empty() &&
+         (is_compacted(contract) || (wire::is_total(contract.order) &&
+                                     contract.durability == Durability::disk && contract.hold == Hold::none));
+}
+
 std::vector<std::byte> sign_update(const Self& self, const TopicRecord& record, const Contract& contract) {
   const wire::TopicUpdate update{record.genesis_hash, static_cast<std::uint64_t>(contract.retain_for.count()),
                                  contract.retain_bytes, contract.retain_count, contract.replicas};
-  return sign_amendment(self, wire::StatementType::topic_update,
-                        record.update ? record.update->version + 1 : 1, update);
+  const std::uint64_t version = record.update ? record.update->version + 1 : 1;
+  if (version < compacting_version && (!is_compacted(contract) || contract.note == record.contract.note))
+    return sign_amendment(self, wire::StatementType::topic_update, version, update);
+  const CompactionPolicy policy = compaction_policy(is_compacted(contract) ? contract : record.contract);
+  return sign_amendment(
+      self, wire::StatementType::topic_update, std::max(version, compacting_version),
+      CompactingUpdate{update, policy.keeps_outdated, static_cast<std::uint64_t>(policy.delay.count()),
+                       static_cast<std::uint64_t>(policy.tombstones_for.count()), policy.since});
 }
 
 std::vector<std::byte> sign_recovery(const Self& self, const TopicRecord& record, const PeerId& survivor) {
@@ -81,6 +116,8 @@ DecodedUpdate decode_update(const TopicRecord& record, const wire::StatementView
   contract.retain_bytes = update.retain_bytes;
   contract.retain_count = update.retain_count;
   contract.replicas = update.replicas;
+  if (statement.version >= compacting_version && may_change_cleanup(contract))
+    contract = compacted(std::move(contract), updated_policy(statement.body));
   if (!wire::is_contract(contract)) return {};
   return {std::make_unique<const ContractUpdate>(
               ContractUpdate{record.update ? record.update->declared : record.contract,

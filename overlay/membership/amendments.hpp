@@ -14,7 +14,9 @@ namespace boato {
 [[nodiscard]] std::vector<std::byte> sign_creation(const Self& self, const GenesisDraft& draft);
 [[nodiscard]] std::vector<std::byte> sign_tombstone(const Self& self, const TopicRecord& record,
                                                     std::uint64_t removed_us);
-// Takes the retention and the number of replicas from `contract`.
+// Whether the topic can get a log start and a compaction policy.
+[[nodiscard]] bool may_change_cleanup(const Contract& contract);
+// Takes the retention, the number of replicas and the compaction from `contract`.
 [[nodiscard]] std::vector<std::byte> sign_update(const Self& self, const TopicRecord& record,
                                                  const Contract& contract);
 [[nodiscard]] std::vector<std::byte> sign_recovery(const Self& self, const TopicRecord& record,

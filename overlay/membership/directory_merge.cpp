@@ -5,6 +5,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/membership/amendments.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/membership/log_start.hpp"
 #include "overlay/membership/replica_history.hpp"
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/wire/contract.hpp"
@@ -249,7 +250,8 @@ Directory::Merge Directory::merge_extension(TopicRecord& record, const wire::Sta
   note_declaration(record.tag);
   if (statement.type == wire::StatementType{spare_contact_extension})
     tell(record.tag, DirectoryChange::Kind::contacts);
-  if (statement.type == wire::StatementType::topic_placement)
+  if (statement.type == wire::StatementType::topic_placement ||
+      statement.type == wire::StatementType{log_start_extension})
     tell(record.tag, DirectoryChange::Kind::updated);
   if (understood && !record.understood() && record.alive())
     tell(record.tag, DirectoryChange::Kind::conflict_lost);

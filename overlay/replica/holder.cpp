@@ -96,8 +96,9 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
   if (context_.pinned)
     journal.append_pinned(log_, context_.id, context_.tag, kept.tag, batch, bytes,
                           !context_.numbered || note_checkpoints(kept.tag, batch));
-  else
-    journal.append(log_, context_.id, context_.tag, kept.tag, batch, bytes);
+  else  // No reader of a log asks the store for last values, so they must not outlive the retention.
+    journal.append(log_, context_.id, context_.tag, kept.tag, batch, bytes, BatchKind::events,
+                   !context_.numbered);
   if (context_.deferred) journal.defer_last();
   if (context_.numbered) note_conditions(kept.tag, batch);
 }

@@ -56,6 +56,9 @@ class Holder {
   };
   Holder(const Context& context, LogSlot log) : context_{context}, log_{log} {}
 
+  // The topic has checkpoints from now on.
+  void pin() { context_.pinned = true; }
+
   // What the store held when the process began.
   void recover(const StoredStream& stream);
 
@@ -152,7 +155,7 @@ class Holder {
   void note(KeptStream& kept);
   void rise(KeptStream& kept);
 
-  const Context context_;
+  Context context_;
   const LogSlot log_;
   KeptStreams kept_;
   std::vector<Checkpoint> checkpoints_;  // whose numbers are not known, oldest first

@@ -38,7 +38,8 @@ void Journal::save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word) 
 }
 
 void Journal::append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream,
-                     const wire::BatchView& batch, const EventRef& bytes, BatchKind kind) {
+                     const wire::BatchView& batch, const EventRef& bytes, BatchKind kind,
+                     bool keeps_last_values) {
   BOATO_CHECK(has_room(log));
   if (failed_) return;
   AppendBatch op{log, topic, batch.publisher, batch.incarnation, batch.first, batch.count, 0, {}, {}, bytes};
@@ -47,7 +48,7 @@ void Journal::append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag 
   bool for_ever = false;
   for (std::uint16_t i = 0; events.next(event); ++i) {
     wire::EventExt ext;
-    if (!event.ext.empty() && wire::decode_ext(event.ext, ext))
+    if (keeps_last_values && !event.ext.empty() && wire::decode_ext(event.ext, ext))
       if (std::string key = wire::value_key(ext); !key.empty()) op.keys.push_back({i, std::move(key)});
     op.time_us = std::max(op.time_us, event.time_us);
     for_ever |= event.expiry_us == 0;

@@ -55,7 +55,7 @@ class Journal {
   void save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word);
   // One batch, checked by the caller. There is room (checked).
   void append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream, const wire::BatchView& batch,
-              const EventRef& bytes, BatchKind kind = BatchKind::events);
+              const EventRef& bytes, BatchKind kind = BatchKind::events, bool keeps_last_values = true);
   // Records at most 65,535 events whose time to live has ended.
   void append_expired(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream, const StreamKey& key,
                       SeqRange events);

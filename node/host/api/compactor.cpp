@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/compactor.hpp"
 
-#include <boato/compaction.hpp>
+#include <boato/compaction_policy.hpp>
 
 #include "node/host/api/history_scan.hpp"
 #include "node/host/api/subscribing.hpp"
@@ -11,6 +11,7 @@
 #include "node/host/topics/unfinished_restore.hpp"
 #include "overlay/core/replicas/local_replicas.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/membership/log_start.hpp"
 
 #include <unordered_map>
 
@@ -19,24 +20,41 @@ namespace {
 
 constexpr Duration compaction_look_every = std::chrono::seconds{2},
                    compaction_retry = std::chrono::seconds{10},
+                   delayed_compaction_pause = std::chrono::minutes{5},
                    compaction_stall_max = std::chrono::seconds{30};
 constexpr std::uint64_t compaction_events_min = 16;
 constexpr std::size_t part_bytes_soft = std::size_t{96} << 10, part_envelope_bytes = std::size_t{16} << 10;
 constexpr std::size_t unconfirmed_parts_max = 32;
 
+struct CompactionRules {
+  CompactionPolicy policy;
+  std::uint64_t first = 0;  // lower numbers are deleted
+  bool operator==(const CompactionRules&) const = default;
+};
+
 // One compaction. It reads the log twice, so that it needs memory only for the keys.
 class Compaction {
  public:
-  Compaction(PeerCommon& peer, std::string name) : peer_{peer}, name_{std::move(name)} {}
+  Compaction(PeerCommon& peer, std::string name, const CompactionRules& rules)
+      : peer_{peer}, name_{std::move(name)}, rules_{rules} {}
+
+  // The policy's delay has protected some events.
+  [[nodiscard]] bool was_delayed() const {
+    return protected_from_ != UINT64_MAX && !rules_.policy.keeps_outdated;
+  }
 
   // Returns the number at which the next compaction may be worth its cost.
   ApiCall<std::uint64_t> run() {
     const auto surveyed = co_await scan(&Compaction::note_key);
     if (!surveyed) co_return surveyed.error();
-    const std::uint64_t growth = std::max<std::uint64_t>(newest_.size() / 2, compaction_events_min);
+    const std::uint64_t survivors = newest_.size() + protected_;
+    const std::uint64_t growth = std::max<std::uint64_t>(survivors / 2, compaction_events_min);
+    // No checkpoint stands for the events that the retention took before the topic became compacted.
+    const bool lacks_beginning =
+        rules_.policy.since > 0 && floor() <= rules_.policy.since && events_ < position_;
     // A log that was never compacted may have the fillers of a restored backup.
     if (floor() == 0) events_ = position_;
-    if (2 * events_ <= 3 * newest_.size()) co_return position_ + growth;
+    if (2 * events_ <= 3 * survivors && !lacks_beginning) co_return position_ + growth;
 
     auto opened = co_await find_topic_call(peer_, name_, compaction_stall_max);
     if (!opened) co_return opened.error();
@@ -58,10 +76,22 @@ class Compaction {
     return topic && topic->order ? topic->order->floor.keep_from : 0;
   }
 
+  // An event without a key is from before the topic became compacted.
+  [[nodiscard]] bool is_protected(const Event& event) const {
+    return event.number() >= protected_from_ ||
+           (event.key().empty() && rules_.policy.since > 0 && event.number() >= rules_.first);
+  }
+
   void note_key(const Event& event) {
     ++events_;
+    if (event.number() < rules_.first) return;
     const WallTime now{Duration{static_cast<Duration::rep>(wall_now_us())}};
-    if (is_tombstone(event) && event.time() < now - tombstone_retention)
+    const CompactionPolicy& policy = rules_.policy;
+    if (policy.keeps_outdated || (policy.delay > Duration{0} && event.time() > now - policy.delay))
+      protected_from_ = std::min(protected_from_, event.number());
+    if (is_protected(event))
+      ++protected_;
+    else if (is_tombstone(event) && event.time() < now - policy.tombstones_for)
       newest_.erase(std::string{event.key()});
     else
       newest_[std::string{event.key()}] = event.number();
@@ -69,7 +99,7 @@ class Compaction {
 
   void copy_if_newest(const Event& event) {
     const auto newest = newest_.find(std::string{event.key()});
-    if (newest == newest_.end() || newest->second != event.number()) return;
+    if (!is_protected(event) && (newest == newest_.end() || newest->second != event.number())) return;
     const CompactedPart::Survivor survivor{event.number(), event.id(), bytes_of(event)};
     const std::size_t size = CompactedPart::size_of(survivor);
     if (part_bytes_ > 0 && part_bytes_ + size > std::min(part_bytes_soft, peer_.payload_max))
@@ -145,6 +175,8 @@ class Compaction {
   }
 
   Result<void> send_part() {
+    if (compaction_policy(topic_.contract()) != rules_.policy)
+      return Error{Errc::conflict, "the policy has changed meanwhile"};
     const auto& [payload, keep_from] = unsent_.front();
     auto sent = TopicAccess::try_publish(topic_, payload,
                                          {.content_type = compacted_part_type, .keep_from = keep_from},
@@ -164,6 +196,8 @@ class Compaction {
 
   PeerCommon& peer_;
   const std::string name_;
+  const CompactionRules rules_;
+  std::uint64_t protected_from_ = UINT64_MAX, protected_ = 0;  // a number, and a count
   Topic topic_;
   std::unordered_map<std::string, std::uint64_t> newest_;  // numbers by key
   std::uint64_t events_ = 0, position_ = 0, parts_sent_ = 0;
@@ -180,6 +214,8 @@ struct CompactionDue {
   std::string name;
   std::uint64_t generation = 0, number = 0;
   Time time{};
+  CompactionRules rules{};
+  Time again = never;  // It is also due then, wherever the log is.
 };
 using CompactionSchedule = std::map<TopicTag, CompactionDue>;
 
@@ -193,7 +229,12 @@ std::vector<TopicTag> update_schedule(PeerCore& core, Time now, CompactionSchedu
     if (!standing || !standing->member || standing->minority || standing->rank > 0) return;
     CompactionDue& due = schedule[record.tag] = before[record.tag];
     if (due.name.empty() || due.generation != standing->generation) due = {record.name, standing->generation};
-    if (now >= due.time && standing->number >= std::max(due.number, compaction_events_min))
+    const LogFloor start = log_start_of(record);
+    const CompactionRules rules{compaction_policy(record.contract),
+                                start.generation == due.generation ? start.keep_from : 0};
+    if (std::exchange(due.rules, rules) != rules) due.again = now;
+    if (now >= due.time &&
+        (now >= due.again || standing->number >= std::max(due.number, compaction_events_min)))
       topics.push_back(record.tag);
   });
   return topics;
@@ -209,10 +250,13 @@ Async<> run_compactor(PeerCommon& peer) {
     for (const TopicTag tag : update_schedule(host.core(), host.now(), schedule)) {
       if (host.core().directory().find(tag) == nullptr) continue;  // a subscription would create it again
       CompactionDue& due = schedule.at(tag);
-      Compaction compaction{peer, due.name};
+      Compaction compaction{peer, due.name, due.rules};
       const auto next = co_await compaction.run();
       if (next) {
         due.number = *next;
+        due.again = compaction.was_delayed()
+                        ? deadline_after(peer, std::max(due.rules.policy.delay, delayed_compaction_pause))
+                        : never;
         continue;
       }
       due.time = host.now() + compaction_retry;

@@ -21,7 +21,10 @@ void CompactedHistory::on_events(SharedBatch* batch, std::uint32_t index, std::u
   }
 }
 
-void CompactedHistory::on_gap(const Gap& gap, std::uint64_t floor) {
+void CompactedHistory::on_gap(const Gap& gap, std::uint64_t floor, std::uint64_t since) {
+  // The topic's former retention has taken these events, so no checkpoint will bring them.
+  if (gap.reason == Gap::Reason::expired && gap.last < since && floor <= since && !is_restoring())
+    return send(Gap{topic_, std::nullopt, gap.first, gap.last, Gap::Reason::not_for_you});
   // The floor of an earlier generation may be unknown. Only a checkpoint removes the beginning of the log.
   const bool is_trimmed = gap.last < floor || !begun_;
   if (gap.reason != Gap::Reason::expired || !is_trimmed) return emit(gap);

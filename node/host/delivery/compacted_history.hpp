@@ -24,8 +24,8 @@ class CompactedHistory {
       : topic_{std::move(topic)}, start_{start}, output_{std::move(output)} {}
 
   void on_events(SharedBatch* batch, std::uint32_t index, std::uint32_t count);
-  // `floor` is the lowest number that the replicas retain.
-  void on_gap(const Gap& gap, std::uint64_t floor);
+  // `floor` is the lowest number that the replicas retain. `since` is that of the CompactionPolicy.
+  void on_gap(const Gap& gap, std::uint64_t floor, std::uint64_t since);
   void on_status(Status status) { emit(std::move(status)); }
 
  private:

@@ -138,6 +138,20 @@ struct OutboxTopic {
                                         &OutboxTopic::age_us, &OutboxTopic::obstacle>{};
 };
 
+struct LogPosition {
+  std::string topic;
+  std::uint64_t partition = 0, done = 0;
+  static constexpr auto fields = Fields<&LogPosition::topic, &LogPosition::partition, &LogPosition::done>{};
+};
+
+struct LogGroup {
+  std::string protocol, name;
+  std::uint64_t members = 0;
+  std::vector<LogPosition> positions{};
+  static constexpr auto fields =
+      Fields<&LogGroup::protocol, &LogGroup::name, &LogGroup::members, &LogGroup::positions>{};
+};
+
 struct Node {
   std::uint64_t incarnation = 0, wall_us = 0, monotonic_us = 0;
   bool guest = false;
@@ -155,11 +169,12 @@ struct Node {
   bool is_leaf = false;
   std::vector<Leaf> leaves{};
   std::vector<OutboxTopic> outbox{};
+  std::vector<LogGroup> log_groups{};
   static constexpr auto fields =
       Fields<&Node::incarnation, &Node::wall_us, &Node::monotonic_us, &Node::guest, &Node::published,
              &Node::sent_bytes, &Node::store, &Node::topics, &Node::queues, &Node::gateways, &Node::incidents,
              &Node::cloned, &Node::history, &Node::members, &Node::refusal, &Node::founds_alone,
-             &Node::is_leaf, &Node::leaves, &Node::outbox>{};
+             &Node::is_leaf, &Node::leaves, &Node::outbox, &Node::log_groups>{};
 };
 
 [[nodiscard]] std::string encode(const Question& question);

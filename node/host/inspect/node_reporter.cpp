@@ -109,6 +109,7 @@ void NodeReporter::add_summary(Time now, report::Node& node) {
     if (info.measured) node.queues.push_back(report_queue(info));
   node.gateways = gateways_;
   for (report::Gateway& gateway : node.gateways) gateway.clients.clear();
+  node.log_groups = log_groups_;
   std::erase_if(incidents_,
                 [&](const report::Incident& each) { return !core_.directory().find(each.topic); });
   node.incidents = incidents_;

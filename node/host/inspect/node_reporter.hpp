@@ -30,6 +30,7 @@ class NodeReporter {
 
   [[nodiscard]] report::Node answer(Time now, const PeerId& asker, const report::Question& question);
   void set_gateways(std::vector<report::Gateway> gateways) { gateways_ = std::move(gateways); }
+  void set_log_groups(std::vector<report::LogGroup> groups) { log_groups_ = std::move(groups); }
   void set_founds_alone(bool founds) { founds_alone_ = founds; }
   void on_notice(Time now, const TopicNotice& notice);
   void tick(Time now);
@@ -48,6 +49,7 @@ class NodeReporter {
   bool founds_alone_ = false;
   const HostInspector::CoreCounters& core_counters_;
   std::vector<report::Gateway> gateways_;
+  std::vector<report::LogGroup> log_groups_;
   std::vector<report::Incident> incidents_;
   std::deque<report::Sample> history_;
   report::Sample open_;  // the running slot, with the counters at its start

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topics/dispatcher.hpp"
 
+#include <boato/compaction_policy.hpp>
+
 #include "node/host/base/clock.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
@@ -138,7 +140,8 @@ void Dispatcher::on_gap(const GapNotice& notice) {
     if (!subscriber_reads(subscriber, notice.reader, notice.order)) continue;
     if (feed.compacted && !is_live) {
       const auto topic = core_.topic(route->tag);
-      feed.compacted->on_gap(gap, topic && topic->order ? topic->order->floor.keep_from : 0);
+      feed.compacted->on_gap(gap, topic && topic->order ? topic->order->floor.keep_from : 0,
+                             topic ? compaction_policy(topic->contract).since : 0);
       mark_for_wake(feed);
     } else if (is_live && !subscriber.provisional &&
                feed.recover(subscriber.reads(route->tag), route->name, gap)) {

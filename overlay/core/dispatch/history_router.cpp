@@ -31,9 +31,7 @@ void HistoryRouter::send_floor(const LinkInfo& to, TopicState& topic) {
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::Trimmed& message) {
   TopicState* topic = find_open(from, message.topic);
   const TopicRecord* record = peer_.directory.find(message.topic);
-  if (!topic || !record || !topic->ordering || topic->contract().hold != Hold::checkpoint ||
-      !record->had(from.peer))
-    return;
+  if (!topic || !record || !topic->ordering || !topic->transfers_state() || !record->had(from.peer)) return;
   if (message.keep_from > message.checkpoint || message.checkpoint >> 62 != 0)
     return peer_.reject_malformed(from);
   const LogFloor floor{message.generation, message.checkpoint, message.keep_from};

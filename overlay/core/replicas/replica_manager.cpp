@@ -8,6 +8,7 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/replicas/stream_holes.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
+#include "overlay/membership/log_start.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/past/memory_reads.hpp"
 #include "overlay/stream/have_codec.hpp"
@@ -27,6 +28,13 @@ Retention retention_of(const TopicState& topic) {
   const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.is_channel();
   return {contract.retain_for, contract.retain_bytes, contract.retain_count, contract.hold == Hold::cursors,
           evicts_newest};
+}
+
+// In a compacted topic, the next checkpoint applies the start.
+void trim_to_log_start(Time now, TopicState& topic, const TopicRecord& record) {
+  if (const LogFloor start = log_start_of(record);
+      start.keep_from > 0 && topic.ordering && topic.on_disk() && topic.contract().hold == Hold::none)
+    topic.history_server->trimmer.raise(now, start);
 }
 
 }  // namespace
@@ -84,6 +92,7 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
     start_history_server(topic);
   if (stored && stored->genesis.starts_with(text(record.genesis)))
     topic.history_server->trimmer.raise(now, stored->floor);
+  trim_to_log_start(now, topic, record);
   save_record(topic, &record);
   topic.multicast.set_kept(&r.holder->kept());
   if (!topic.on_disk())
@@ -205,6 +214,8 @@ void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicReco
   if (!topic.replica()) return;
   Replication& r = *topic.replication;
   storage_.journal_of(topic).set_retention(r.holder->log(), topic.id, retention_of(topic));
+  if (topic.contract().hold == Hold::checkpoint) r.holder->pin();
+  trim_to_log_start(now, topic, record);
   save_record(topic, &record);
   if (r.succession) r.succession->want(now, topic.contract().replicas);
 }
