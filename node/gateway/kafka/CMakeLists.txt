@@ -16,8 +16,10 @@ boato_gateway(kafka
     coordinator.cpp
     fetch.cpp
     group_api.cpp
+    group_report.cpp
     group_store.cpp
     log_api.cpp
+    log_cleaner.cpp
     log_reads.cpp
     log_tail.cpp
     mapping.cpp
@@ -28,11 +30,13 @@ boato_gateway(kafka
     records.cpp
     replica_watch.cpp
     requests.cpp
+    responses.cpp
     sequences.cpp
     service.cpp
     session.cpp
     time_index.cpp
     topic_admin.cpp
     topic_api.cpp
+    topic_ids.cpp
     topic_settings.cpp
   LINK PkgConfig::kafka_codecs PkgConfig::sodium)

@@ -6,7 +6,9 @@
 
 #include "node/gateway/kafka/catalog.hpp"
 #include "node/gateway/kafka/mapping.hpp"
+#include "node/gateway/kafka/replica_watch.hpp"
 #include "node/gateway/kafka/sequences.hpp"
+#include "node/gateway/kafka/topic_settings.hpp"
 
 namespace boato::gateway::kafka {
 
@@ -24,19 +26,13 @@ struct Origin {
 struct Append {
   std::string_view batch;
   Origin origin;
-};
-
-struct Appended {
-  Refusal refusal{};
-  std::int64_t offset = -1;  // of the first record; -1 if older replicas have split the batch
-  std::int32_t stored = 0;   // records that are in the log
-  std::int32_t count = 0;    // records in the batch, if it is well-formed
+  AppendRules rules;
 };
 
 class Appender {
  public:
-  Appender(PartitionLog& log, const BatchLimits& limits)
-      : log_{log}, limits_{limits}, chunk_{limits.payload_max} {}
+  Appender(PartitionLog& log, ReplicaWatch& replicas, const BatchLimits& limits)
+      : log_{log}, replicas_{replicas}, limits_{limits}, chunk_{limits.payload_max} {}
 
   // One call at a time.
   Async<std::vector<Appended>> append(std::vector<Append> batches);
@@ -45,26 +41,33 @@ class Appender {
   struct Producer {
     Sequences sequences;
     std::optional<Origin> checked{};  // empty: the log must be searched before the next batch
-    std::chrono::steady_clock::time_point
-        retries_until{};  // the expected batch has failed here, and will come again
+    std::optional<Origin> failed{};   // the expected batch has failed here, and will come again
   };
   struct Unconfirmed {
     Publication publication;
     ProducerStamp stamp;
     Appended* result;
+    std::int64_t copies = 0;  // if a quorum is not enough
   };
 
   Async<Refusal> open_batch(std::string_view batch);
-  [[nodiscard]] Refusal check_batch(const Topic& topic) const;
+  [[nodiscard]] Refusal check_batch(const Topic& topic, const Append& append, std::int64_t now) const;
+  Async<> check_replicas(const Topic& topic, std::int64_t needed);
+  Async<> confirm_duplicate(const Topic& topic, std::int64_t copies, Appended& result);
+  Async<Result<Receipt>> await_receipt(const Unconfirmed& chunk);
   Async<> append_one(Topic& topic, const Append& append, Appended& result);
   Async<> check_sequence(const Topic& topic, const Origin& origin, Appended& result);
   Async<> publish_records(Topic& topic, Appended& result);
   Async<bool> publish_chunk(Topic& topic, ProducerStamp& stamp, Appended& result);
   Async<> await_receipts(const Topic& topic);
   Async<> find_original(const Topic& topic, const ProducerStamp& stamp, Appended& result);
+  void note_failure(std::int64_t producer, const Origin& origin);
   void fail(const Error& error, bool published);
 
   PartitionLog& log_;
+  ReplicaWatch& replicas_;
+  std::vector<PeerId> replica_set_;  // of this call, once a batch needs it
+  std::int64_t copies_ = 0;          // that the present batch needs, if a quorum is not enough
   BatchLimits limits_;
   BatchReader batch_;
   EventChunk chunk_;

@@ -4,13 +4,9 @@
 
 #include <boato/topic.hpp>
 
-namespace boato::gateway::kafka {
+#include "node/gateway/kafka/responses.hpp"
 
-struct Broker {
-  std::int32_t id = -1;
-  std::string host{};  // empty: it has no listener of the kind that the client uses
-  std::int32_t port = -1;
-};
+namespace boato::gateway::kafka {
 
 [[nodiscard]] std::int32_t broker_id(const PeerId& peer);
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/gateway/common/client.hpp"
-#include "node/gateway/kafka/requests.hpp"
+#include "node/gateway/kafka/responses.hpp"
 
 namespace boato::gateway::kafka {
 
@@ -17,7 +17,7 @@ struct Call {
   // Call it once, with the body of the response. An empty body sends nothing.
   std::function<void(std::string)> answer;
 
-  [[nodiscard]] bool since(int version) const { return header.version >= version; }
+  [[nodiscard]] bool since(int version) const { return header.since(version); }
 };
 
 using CallPtr = std::shared_ptr<const Call>;

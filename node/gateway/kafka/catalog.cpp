@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/catalog.hpp"
 
-#include <boato/compaction.hpp>
+#include <boato/compaction_policy.hpp>
 
 #include "node/util/partition_layout.hpp"
 
@@ -93,13 +93,15 @@ std::set<std::string> list_topics(const std::vector<TopicInfo>& known) {
   return topics;
 }
 
-// The lowest partition comes last here and in delete_topic(), because it makes the others count.
+// The lowest partition comes last, because it makes the others count.
 Async<Result<void>> create_partitions(AsyncPeer& peer, std::string topic, TopicLayout layout,
                                       std::int32_t first) {
   Contract contract = layout.contract;
   if (layout.partitions > 1)
     contract.note = std::string{PartitionLayout::label} + std::to_string(layout.partitions);
-  if (is_compacted(layout.contract)) contract = compacted(std::move(contract));
+  CompactionPolicy policy = compaction_policy(layout.contract);
+  policy.since = 0;
+  if (is_compacted(layout.contract)) contract = compacted(std::move(contract), policy);
   for (std::int32_t index = layout.partitions; index-- > first;) {
     const auto made = co_await peer.topic(layout.log_name(topic, index), contract);
     if (!made) co_return made.error();
@@ -114,16 +116,6 @@ Refusal topic_refusal(const Error& error, Code otherwise) {
     case Errc::not_allowed: return {Code::topic_authorization_failed, error.detail};
     default: return {otherwise, error.detail};
   }
-}
-
-Async<Result<void>> delete_topic(AsyncPeer& peer, std::string topic) {
-  const auto layout = co_await find_layout(peer, topic);
-  if (!layout) co_return layout.error();
-  for (std::int32_t index = layout->partitions; index-- > 0;) {
-    const auto removed = co_await peer.remove_topic(layout->log_name(topic, index));
-    if (!removed && removed.error().code != Errc::no_such) co_return removed;
-  }
-  co_return {};
 }
 
 Async<Result<Topic>> PartitionLog::open() {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/gateway/common/async_peer.hpp"
-#include "node/gateway/kafka/wire.hpp"
+#include "node/gateway/kafka/responses.hpp"
 
 #include <map>
 #include <set>
@@ -33,7 +33,7 @@ Async<Result<TopicLayout>> find_layout(AsyncPeer& peer, std::string topic);
 // Creates the partitions of the layout from `first` on.
 Async<Result<void>> create_partitions(AsyncPeer& peer, std::string topic, TopicLayout layout,
                                       std::int32_t first);
-Async<Result<void>> delete_topic(AsyncPeer& peer, std::string topic);
+
 // What an administrator is told about an error of these functions.
 [[nodiscard]] Refusal topic_refusal(const Error& error, Code otherwise = Code::request_timed_out);
 

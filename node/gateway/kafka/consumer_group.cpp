@@ -157,6 +157,9 @@ void ConsumerGroup::begin_generation(std::int32_t generation, Time now) {
 
 void ConsumerGroup::sync(const SyncGroupRequest& request, Time now, OnSynced done) {
   if (const Code code = heartbeat(request.sender, now); code != Code::none) return done(code, {});
+  if ((!request.protocol_type.empty() && request.protocol_type != protocol_type_) ||
+      (!request.protocol.empty() && request.protocol != protocol_))
+    return done(Code::inconsistent_group_protocol, {});
   GroupMember& sender = members_.find(request.sender.member)->second;
   if (state_ == State::stable) return done(Code::none, sender.assignment);
   if (sender.on_synced) sender.on_synced(Code::rebalance_in_progress, {});
@@ -274,20 +277,17 @@ void ConsumerGroup::restore(std::string_view encoded, std::int32_t generation, T
   if (!current || !stable) rebalance(now);
 }
 
-void ConsumerGroup::describe(bool with_instances, Writer& out) const {
+GroupDescription ConsumerGroup::describe(std::string_view name) const {
   const bool stable = state_ == State::stable && !members_.empty();
   const char* unstable = state_ == State::syncing ? "CompletingRebalance" : "PreparingRebalance";
-  out.string(stable ? "Stable" : members_.empty() ? "Empty" : unstable);
-  out.string(protocol_type_).string(stable ? protocol_ : "").count(members_.size());
+  const char* state = stable ? "Stable" : members_.empty() ? "Empty" : unstable;
+  GroupDescription group{std::string{name}, Code::none, state, protocol_type_, stable ? protocol_ : ""};
   for (const auto& [id, member] : members_) {
     const std::string* metadata = stable ? member.metadata(protocol_) : nullptr;
-    out.string(id);
-    if (with_instances) out.string_or_null(member.instance);
-    out.string(member.client)
-        .string(member.host)
-        .blob(metadata ? *metadata : "")
-        .blob(stable ? member.assignment : "");
+    group.members.push_back({id, member.instance, member.client, member.host, metadata ? *metadata : "",
+                             stable ? member.assignment : ""});
   }
+  return group;
 }
 
 std::size_t ConsumerGroup::memory() const {

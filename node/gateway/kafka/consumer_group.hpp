@@ -2,7 +2,7 @@
 // The members of one consumer group and its rebalances. It does no I/O.
 #pragma once
 
-#include "node/gateway/kafka/requests.hpp"
+#include "node/gateway/kafka/responses.hpp"
 
 #include <chrono>
 #include <functional>
@@ -10,16 +10,6 @@
 #include <utility>
 
 namespace boato::gateway::kafka {
-
-struct Joined {
-  struct Entry {
-    std::string_view member, instance, metadata;
-  };
-  Code code = Code::none;
-  std::int32_t generation = -1;
-  std::string_view protocol{}, leader{}, member{};
-  std::vector<Entry> members{};  // only the leader gets them
-};
 
 // Who joins. A new member gets the ID.
 struct Joiner {
@@ -55,8 +45,9 @@ class ConsumerGroup {
   [[nodiscard]] bool take_generation_request();
   void begin_generation(std::int32_t generation, Time now);
 
-  // Writes the fields of DescribeGroups from the state on.
-  void describe(bool with_instances, Writer& out) const;
+  [[nodiscard]] GroupDescription describe(std::string_view name) const;
+  [[nodiscard]] std::size_t size() const { return members_.size(); }
+  [[nodiscard]] const std::string& protocol() const { return protocol_; }
   [[nodiscard]] std::int32_t generation() const { return generation_; }
   [[nodiscard]] const std::string& protocol_type() const { return protocol_type_; }
   [[nodiscard]] bool unused() const { return members_.empty() && state_ != State::storing; }

@@ -7,7 +7,6 @@ namespace boato::gateway::kafka {
 namespace {
 
 constexpr auto coordinator_tick = std::chrono::milliseconds{250};
-constexpr auto coordinator_pause_max = std::chrono::seconds{2};
 
 }  // namespace
 
@@ -29,79 +28,85 @@ bool Coordinator::reserve(std::size_t bytes) {
   return true;
 }
 
+const ConsumerGroup* Coordinator::find(std::string_view name) const {
+  const auto held = groups_.find(name);
+  return held == groups_.end() ? nullptr : &held->second;
+}
+
+bool Coordinator::is_outdated(const std::string& name) const {
+  return !store_.is_writing(name) && store_.is_fenced(name);
+}
+
 void Coordinator::with_group(std::string_view name, Use use) {
   if (!coordinates(name)) return use(Code::not_coordinator);
-  if (const auto held = groups_.find(name); held != groups_.end()) return run(held->first, held->second, use);
+  if (const auto held = groups_.find(name); held != groups_.end()) {
+    if (!is_outdated(held->first)) return run(held, use);
+    unload(held);
+  }
   table_.refresh([this, group = std::string{name}, use = std::move(use)](const Result<void>& refreshed) {
     if (!refreshed) return use(Code::coordinator_not_available);
     const auto [held, fresh] = groups_.try_emplace(group);
-    if (fresh)
-      held->second.group.restore(store_.members(group), store_.generation(group),
-                                 std::chrono::steady_clock::now());
-    run(held->first, held->second, use);
+    if (fresh) {
+      store_.acquire(group);
+      held->second.restore(store_.members(group), store_.generation(group), now_);
+      // An empty write fences the former coordinator, which would otherwise expire the members.
+      if (!held->second.unused()) store_.commit(group, -1, {}, [](Code, std::int32_t) {});
+    }
+    run(held, use);
   });
 }
 
-void Coordinator::run(const std::string& name, Held& held, const Use& use) {
-  use(&held.group);
-  settle(name, held);
+void Coordinator::run(Groups::iterator held, const Use& use) {
+  use(&held->second);
+  settle(held->first, held->second);
 }
 
 void Coordinator::send_answers() {
-  for (auto& [call, response] : std::exchange(answers_, {})) call->answer(std::move(response));
+  for (HeldAnswer& answer : std::exchange(answers_, {})) answer.call->answer(std::move(answer.response));
 }
 
 // If the members cannot be stored, the next coordinator finds older ones, and the group rebalances.
-void Coordinator::settle(const std::string& name, Held& held) {
-  ConsumerGroup& group = held.group;
+void Coordinator::settle(const std::string& name, ConsumerGroup& group) {
   if (group.take_change()) {
-    ++held.writes;
-    const auto saved = [&held, answers = std::exchange(answers_, {})](Code, std::int32_t) {
-      --held.writes;
-      for (const auto& [call, response] : answers) call->answer(response);
+    const auto saved = [answers = std::exchange(answers_, {})](Code code, std::int32_t) {
+      for (const HeldAnswer& answer : answers)
+        answer.call->answer(code == Code::not_coordinator ? answer.if_fenced : answer.response);
     };
     store_.save_members(name, group.generation(), group.encode(), saved);
   }
   send_answers();
   if (!group.take_generation_request()) return;
-  ++held.writes;
-  store_.next_generation(name, [this, &name, &held](Code code, std::int32_t generation) {
-    --held.writes;
-    if (code != Code::none) held.group.dissolve(code);
-    held.group.begin_generation(generation, std::chrono::steady_clock::now());
-    settle(name, held);
+  store_.next_generation(name, [this, &name, &group](Code code, std::int32_t generation) {
+    if (code != Code::none) group.dissolve(code);
+    group.begin_generation(generation, now_);
+    settle(name, group);
   });
 }
 
 // The members that wait are told to find their coordinator again. The stored members stay as they are.
-void Coordinator::unload_if(const std::function<bool(const std::string&, const Held&)>& unwanted) {
-  for (auto at = groups_.begin(); at != groups_.end();) {
-    const bool goes = at->second.writes == 0 && unwanted(at->first, at->second);
-    if (goes) at->second.group.dissolve(Code::not_coordinator);
-    at = goes ? groups_.erase(at) : std::next(at);
-  }
+Coordinator::Groups::iterator Coordinator::unload(Groups::iterator held) {
+  held->second.dissolve(Code::not_coordinator);
   send_answers();
+  store_.release(held->first);
+  return groups_.erase(held);
 }
 
-void Coordinator::forget(const std::string& name) {
-  unload_if([&](const std::string& other, const Held&) { return other == name; });
-}
-
-// Another node may have coordinated while this one was paused, or while the two saw different brokers.
 void Coordinator::tick() {
-  const auto now = std::chrono::steady_clock::now();
-  const bool was_paused = now - std::exchange(ticked_at_, now) > coordinator_pause_max;
+  now_ += coordinator_tick;
   memory_ = 0;
   if (groups_.empty()) return;
   const Brokers brokers{table_.gateways(), context_.peer.id(), false, {}};
-  unload_if([&](const std::string& name, const Held& held) {
-    return was_paused || held.group.unused() || held.group.generation() != store_.generation(name) ||
-           brokers.coordinator(name).id != brokers.own_id();
-  });
-  for (auto& [name, held] : groups_) {
-    held.group.expire(now);
-    settle(name, held);
-    memory_ += name.size() + held.group.memory();
+  for (auto held = groups_.begin(); held != groups_.end();) {
+    auto& [name, group] = *held;
+    if (!store_.is_writing(name) &&
+        (group.unused() || store_.is_fenced(name) || brokers.coordinator(name).id != brokers.own_id())) {
+      held = unload(held);
+      continue;
+    }
+    group.expire(now_);
+    settle(name, group);
+    memory_ += name.size() + group.memory();
+    ++held;
   }
 }
 

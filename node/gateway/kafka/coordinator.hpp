@@ -18,35 +18,40 @@ class Coordinator {
   [[nodiscard]] bool coordinates(std::string_view group) const;
   // `use` may run at once. Errors: not_coordinator, coordinator_not_available.
   void with_group(std::string_view name, Use use);
-  // For the callbacks of a group. The answer is sent when the group's changes so far are stored.
-  void answer_later(CallPtr call, std::string response) {
-    answers_.emplace_back(std::move(call), std::move(response));
+  // For the callbacks of a group. The response is sent when the group's changes so far are stored. If another
+  // node coordinates the group by then, the client gets `if_fenced`.
+  void answer_later(CallPtr call, std::string response, std::string if_fenced) {
+    answers_.push_back({std::move(call), std::move(response), std::move(if_fenced)});
   }
+  // It counts ticks, so that a suspension of this node does not end the members' sessions.
+  [[nodiscard]] ConsumerGroup::Time now() const { return now_; }
+  // Null if the group is not loaded.
+  [[nodiscard]] const ConsumerGroup* find(std::string_view name) const;
   // False: all groups together have too much memory.
   [[nodiscard]] bool reserve(std::size_t bytes);
-  // After its deletion.
-  void forget(const std::string& name);
 
  private:
-  struct Held {
-    ConsumerGroup group;
-    std::size_t writes = 0;  // on their way; the group stays in the map meanwhile
+  struct HeldAnswer {
+    CallPtr call;
+    std::string response, if_fenced;
   };
+  using Groups = std::map<std::string, ConsumerGroup, std::less<>>;
 
-  void run(const std::string& name, Held& held, const Use& use);
-  void settle(const std::string& name, Held& held);
-  void unload_if(const std::function<bool(const std::string&, const Held&)>& unwanted);
+  void run(Groups::iterator held, const Use& use);
+  void settle(const std::string& name, ConsumerGroup& group);
+  [[nodiscard]] bool is_outdated(const std::string& name) const;
+  Groups::iterator unload(Groups::iterator held);
   void send_answers();
   void tick();
 
   Context& context_;
   Table& table_;
   GroupStore& store_;
-  std::map<std::string, Held, std::less<>> groups_;
-  std::vector<std::pair<CallPtr, std::string>> answers_;
+  Groups groups_;  // a group stays while it has a write on its way
+  std::vector<HeldAnswer> answers_;
   const std::size_t memory_max_;
   std::size_t memory_ = 0;  // at the last tick, and what has arrived since
-  ConsumerGroup::Time ticked_at_ = std::chrono::steady_clock::now();
+  ConsumerGroup::Time now_;
   Loop::Handle ticks_;
 };
 

@@ -15,14 +15,14 @@ Fetch::Fetch(CallPtr call, const FetchRequest& request, std::size_t bytes_max,
       bytes_max_{std::min(bytes_max, not_negative(request.bytes_max))},
       on_answered_{std::move(on_answered)} {}
 
-void Fetch::add(const Result<std::shared_ptr<Partition>, Code>& partition) {
+void Fetch::add(const Result<std::shared_ptr<Partition>, Code>& partition, std::int64_t start) {
   const FetchRequest::Part& part = request_.parts[sources_.size()];
   sources_.push_back({partition ? *partition : nullptr, partition ? Code::none : partition.error(),
-                      part.offset, not_negative(part.bytes_max)});
+                      part.offset, not_negative(part.bytes_max), start});
 }
 
 void Fetch::add(FetchedBatch batch, std::int64_t end) {
-  add(Code::none);
+  add(Code::none, 0);
   sources_.back().end = end;
   take(sources_.back(), std::move(batch));
 }
@@ -137,21 +137,15 @@ void Fetch::take(Source& source, FetchedBatch batch) {
 void Fetch::answer() {
   timer_.reset();
   patience_.reset();
-  Writer out;
-  out.throttle(call_->since(1));
-  if (call_->since(7)) out.code(Code::none).int32(0);  // no fetch session
-  out.by_topic(request_.parts, [&](std::size_t i) {
-    const Source& source = sources_[i];
+  std::vector<FetchedPart> parts;
+  for (const Source& source : sources_) {
     std::int64_t end = source.partition && source.partition->tail() ? source.partition->end() : source.end;
     if (source.code == Code::none && end >= 0) end = std::max(end, source.offset);
-    out.code(source.code).int64(end);
-    if (call_->since(4)) out.int64(end);  // last stable offset
-    if (call_->since(5)) out.int64(-1);   // log start offset
-    if (call_->since(4)) out.count(0);    // aborted transactions
-    if (call_->since(11)) out.int32(-1);  // preferred replica
-    out.blob(source.code == Code::none ? std::string_view{source.batches} : std::string_view{});
-  });
-  call_->answer(out.take());
+    const std::int64_t first = source.partition && end >= 0 ? source.partition->first() : -1;
+    parts.push_back({source.code, std::max(source.start, first), end,
+                     source.code == Code::none ? std::string_view{source.batches} : std::string_view{}});
+  }
+  call_->answer(fetch_response(call_->header, Code::none, request_, parts));
   on_answered_(records_);
 }
 

@@ -15,7 +15,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
         std::function<void(std::size_t)> on_answered);
 
   // Call it for each partition of the request, in order, and then start().
-  void add(const Result<std::shared_ptr<Partition>, Code>& partition);
+  void add(const Result<std::shared_ptr<Partition>, Code>& partition, std::int64_t start = -1);
   // The same for a partition whose records are at hand.
   void add(FetchedBatch batch, std::int64_t end);
   void start(Loop& loop);
@@ -26,6 +26,7 @@ class Fetch : public std::enable_shared_from_this<Fetch> {
     Code code = Code::none;
     std::int64_t offset = 0;  // the next one to read
     std::size_t bytes_max = 0;
+    std::int64_t start = -1;  // by DeleteRecords
     std::string batches{};
     bool full = false;
     bool waiting = false;   // for its partition

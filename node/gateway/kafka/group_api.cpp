@@ -11,8 +11,6 @@ namespace {
 
 constexpr std::size_t group_name_bytes_max = 1024, offset_metadata_bytes_max = 4096;
 
-ConsumerGroup::Time group_time() { return std::chrono::steady_clock::now(); }
-
 Code check_group(const Call& call, std::string_view name) {
   if (call.client->user().read.empty()) return Code::group_authorization_failed;
   return name.empty() || name.size() > group_name_bytes_max ? Code::invalid_group_id : Code::none;
@@ -28,18 +26,6 @@ Joiner joiner_of(const Call& call) {
   return {id, client, '/' + address.substr(0, address.rfind(':'))};
 }
 
-std::string join_response(const Call& call, const Joined& joined) {
-  Writer out;
-  out.throttle(call.since(2)).code(joined.code).int32(joined.generation);
-  out.string(joined.protocol).string(joined.leader).string(joined.member).count(joined.members.size());
-  for (const Joined::Entry& entry : joined.members) {
-    out.string(entry.member);
-    if (call.since(5)) out.string_or_null(entry.instance);
-    out.blob(entry.metadata);
-  }
-  return out.take();
-}
-
 Code check_offset(const User& user, const OffsetCommitRequest::Part& part) {
   if (!user.may_read(part.topic)) return Code::topic_authorization_failed;
   if (!is_legal_topic(part.topic) || part.index < 0 || part.index >= partitions_max)
@@ -47,45 +33,23 @@ Code check_offset(const User& user, const OffsetCommitRequest::Part& part) {
   return part.metadata.size() > offset_metadata_bytes_max ? Code::offset_metadata_too_large : Code::none;
 }
 
-std::string offsets_response(const Call& call, const OffsetFetchRequest& request, const GroupStore& store,
-                             Code code) {
-  const User& user = call.client->user();
-  std::vector<CommittedOffset> offsets;
-  if (request.all && code == Code::none) offsets = store.all(request.group);
-  std::erase_if(offsets, [&](const CommittedOffset& offset) { return !user.may_read(offset.topic); });
-  std::set<std::pair<std::string_view, std::int32_t>> asked;
-  for (const PartitionName& part : request.parts) {
-    if (!is_legal_topic(part.topic) || !asked.emplace(part.topic, part.index).second) continue;
-    const bool shown = code == Code::none && user.may_read(part.topic);
-    offsets.push_back(shown ? store.find(request.group, part)
-                            : CommittedOffset{std::string{part.topic}, part.index});
-  }
-  Writer out;
-  out.throttle(call.since(3)).by_topic(offsets, [&](std::size_t i) {
-    out.int64(offsets[i].offset);
-    if (call.since(5)) out.int32(-1);  // leader epoch
-    out.string(offsets[i].metadata)
-        .code(user.may_read(offsets[i].topic) ? code : Code::topic_authorization_failed);
-  });
-  if (call.since(2)) out.code(code);
-  return out.take();
-}
-
 }  // namespace
 
-void GroupApi::find_coordinator(const CallPtr& call, const FindCoordinatorRequest& request,
-                                const Brokers& brokers) {
-  Broker broker = brokers.coordinator(request.key);
-  Refusal refusal{check_group(*call, request.key)};
-  if (!request.for_group)
-    refusal = {Code::transactional_id_authorization_failed, "transactions are not offered"};
-  else if (refusal.code == Code::none && broker.host.empty())
-    refusal = {Code::coordinator_not_available, "the group's coordinator has no listener of this kind"};
-  if (refusal.code != Code::none) broker = {};
-  Writer out;
-  out.throttle(call->since(1)).code(refusal.code);
-  if (call->since(1)) out.string_or_null(refusal.detail);
-  call->answer(out.int32(broker.id).string(broker.host).int32(broker.port).take());
+Async<std::string> GroupApi::find_coordinator(const Call& call, const FindCoordinatorRequest& request,
+                                              Brokers brokers, ReplicaWatch& nodes) {
+  co_await nodes.refresh();
+  std::vector<FoundCoordinator> found;
+  for (const std::string_view key : request.keys) {
+    Broker broker = brokers.coordinator(key);
+    broker.id = nodes.shown_id(broker.id);
+    Refusal refusal{check_group(call, key)};
+    if (!request.for_group)
+      refusal = {Code::transactional_id_authorization_failed, "transactions are not offered"};
+    else if (refusal.code == Code::none && broker.host.empty())
+      refusal = {Code::coordinator_not_available, "the group's coordinator has no listener of this kind"};
+    found.push_back({key, refusal, refusal.code == Code::none ? broker : Broker{}});
+  }
+  co_return find_coordinator_response(call.header, found);
 }
 
 void GroupApi::with_group(const Call& call, std::string_view name, Coordinator::Use use) {
@@ -97,144 +61,192 @@ void GroupApi::with_group(const Call& call, std::string_view name, Coordinator::
 void GroupApi::join(const CallPtr& call, const JoinGroupRequest& request) {
   with_group(*call, request.sender.group, [this, call, &request](const FoundGroup& group) {
     if (!group || !coordinator_.reserve(call->frame.size()))
-      return call->answer(join_response(*call, {group ? Code::coordinator_not_available : group.error()}));
-    (*group)->join(request, joiner_of(*call), group_time(), [this, call](const Joined& joined) {
-      coordinator_.answer_later(call, join_response(*call, joined));
-    });
+      return call->answer(
+          join_group_response(call->header, {group ? Code::coordinator_not_available : group.error()}, {}));
+    (*group)->join(
+        request, joiner_of(*call), coordinator_.now(), [this, call, &request](const Joined& joined) {
+          coordinator_.answer_later(call, join_group_response(call->header, joined, request.protocol_type),
+                                    join_group_response(call->header, {Code::not_coordinator}, {}));
+        });
   });
 }
 
 void GroupApi::sync(const CallPtr& call, const SyncGroupRequest& request) {
   with_group(*call, request.sender.group, [this, call, &request](const FoundGroup& group) {
-    const auto response = [call](Code code, std::string_view assignment) {
-      return Writer{}.throttle(call->since(1)).code(code).blob(assignment).take();
-    };
     if (!group || !coordinator_.reserve(call->frame.size()))
-      return call->answer(response(group ? Code::coordinator_not_available : group.error(), {}));
-    (*group)->sync(request, group_time(), [this, call, response](Code code, std::string_view assignment) {
-      coordinator_.answer_later(call, response(code, assignment));
-    });
+      return call->answer(
+          sync_group_response(call->header, {group ? Code::coordinator_not_available : group.error()}));
+    (*group)->sync(request, coordinator_.now(),
+                   [this, call, own = *group](Code code, std::string_view assignment) {
+                     const Synced synced{code, own->protocol_type(), own->protocol(), assignment};
+                     coordinator_.answer_later(call, sync_group_response(call->header, synced),
+                                               sync_group_response(call->header, {Code::not_coordinator}));
+                   });
   });
 }
 
 void GroupApi::heartbeat(const CallPtr& call, const HeartbeatRequest& request) {
-  with_group(*call, request.sender.group, [call, &request](const FoundGroup& group) {
-    const Code code = group ? (*group)->heartbeat(request.sender, group_time()) : group.error();
-    call->answer(Writer{}.throttle(call->since(1)).code(code).take());
+  with_group(*call, request.sender.group, [this, call, &request](const FoundGroup& group) {
+    const Code code = group ? (*group)->heartbeat(request.sender, coordinator_.now()) : group.error();
+    call->answer(heartbeat_response(call->header, code));
   });
 }
 
 void GroupApi::leave(const CallPtr& call, const LeaveGroupRequest& request) {
   with_group(*call, request.group, [this, call, &request](const FoundGroup& group) {
-    Writer out;
-    out.throttle(call->since(1));
-    if (call->since(3)) out.code(group ? Code::none : group.error()).count(request.members.size());
-    for (const Sender& member : request.members) {
-      if (call->since(3)) out.string(member.member).string_or_null(member.instance);
-      out.code(group ? (*group)->leave(member, group_time()) : group.error());
-    }
-    return group ? coordinator_.answer_later(call, out.take()) : call->answer(out.take());
+    if (!group) return call->answer(leave_group_response(call->header, group.error(), {}));
+    std::vector<std::pair<Sender, Code>> left;
+    left.reserve(request.members.size());
+    for (const Sender& member : request.members)
+      left.emplace_back(member, (*group)->leave(member, coordinator_.now()));
+    coordinator_.answer_later(call, leave_group_response(call->header, Code::none, left),
+                              leave_group_response(call->header, Code::not_coordinator, {}));
   });
 }
 
-void GroupApi::commit(const CallPtr& call, const OffsetCommitRequest& request) {
-  std::vector<Code> codes;
-  std::vector<CommittedOffset> offsets;
-  for (const OffsetCommitRequest::Part& part : request.parts)
-    if (codes.emplace_back(check_offset(call->client->user(), part)) == Code::none)
-      offsets.push_back({std::string{part.topic}, part.index, part.offset, std::string{part.metadata}});
-  const auto answer = [call, &request, codes](Code code, std::int32_t /*generation*/) {
-    Writer out;
-    out.throttle(call->since(3)).by_topic(request.parts, [&](std::size_t i) {
-      out.code(codes[i] == Code::none ? code : codes[i]);
+Async<Code> GroupApi::work_on(const Call& call, std::string_view name,
+                              std::function<void(ConsumerGroup&, const GroupStore::Done&)> work) {
+  co_return co_await context_.loop.call<Code>([&](const auto& done) {
+    with_group(call, name, [&work, done](const FoundGroup& group) {
+      if (group)
+        work(**group, [done](Code code, std::int32_t) { done(code); });
+      else
+        done(group.error());
     });
-    call->answer(out.take());
-  };
-  with_group(*call, request.sender.group, [this, &request, offsets, answer](const FoundGroup& group) {
-    const Code code = group ? (*group)->may_commit(request.sender, group_time()) : group.error();
-    if (code != Code::none || offsets.empty()) return answer(code, -1);
-    store_.commit(request.sender.group, request.sender.generation, offsets, answer);
   });
+}
+
+// A commit may pass this check while its topic is being deleted. The next creation erases that offset.
+Async<std::vector<Code>> GroupApi::check_offsets(const Call& call, const OffsetCommitRequest& request) {
+  std::vector<Code> codes;
+  std::string topic;
+  Result<TopicLayout> layout{Errc::no_such};
+  for (const OffsetCommitRequest::Part& part : request.parts) {
+    if (codes.emplace_back(check_offset(call.client->user(), part)) != Code::none ||
+        part.topic == offsets_topic)
+      continue;
+    if (topic != part.topic) {
+      topic = part.topic;
+      layout = co_await ids_.find(topic);
+    }
+    if (!layout)
+      codes.back() = topic_refusal(layout.error(), Code::coordinator_not_available).code;
+    else if (part.index >= layout->partitions)
+      codes.back() = Code::unknown_topic_or_partition;
+  }
+  co_return codes;
+}
+
+Async<std::string> GroupApi::commit(const Call& call, const OffsetCommitRequest& request) {
+  if (request.retention_ms >= 0 && !std::exchange(warned_of_retention_, true))
+    context_.log("warn", "kafka.difference",
+                 "the retention time of OffsetCommit has no effect: offsets never expire");
+  std::vector<Code> codes = co_await check_offsets(call, request);
+  std::vector<CommittedOffset> offsets;
+  for (std::size_t i = 0; i < codes.size(); ++i)
+    if (const auto& part = request.parts[i]; codes[i] == Code::none)
+      offsets.push_back({std::string{part.topic}, part.index, part.offset, std::string{part.metadata}});
+  const auto write = [&](ConsumerGroup& group, const GroupStore::Done& done) {
+    const Code code = group.may_commit(request.sender, coordinator_.now());
+    if (code != Code::none || offsets.empty()) return done(code, -1);
+    store_.commit(request.sender.group, request.sender.generation, offsets, done);
+  };
+  const Code written = co_await work_on(call, request.sender.group, write);
+  std::ranges::replace(codes, Code::none, written);
+  co_return offset_commit_response(call.header, request, codes);
+}
+
+Async<GroupOffsets> GroupApi::offsets_of(const Call& call, const OffsetFetchRequest::Group& group,
+                                         Code code) {
+  std::map<std::string, std::set<std::int32_t>> asked;
+  for (const PartitionName& part : group.parts)
+    if (is_legal_topic(part.topic)) asked[std::string{part.topic}].insert(part.index);
+  if (group.all && code == Code::none)
+    for (const CommittedOffset& offset : store_.all(group.name)) asked[offset.topic].insert(offset.index);
+  GroupOffsets found{group.name, code};
+  for (const auto& topic : asked) {
+    const bool allowed = call.client->user().may_read(topic.first);
+    if (allowed && found.code == Code::none && !ids_.id_of(topic.first).empty()) {
+      const auto layout = co_await ids_.find(topic.first);  // It erases the offsets of a removed predecessor.
+      if (!layout && layout.error().code == Errc::no_quorum) found.code = Code::not_coordinator;
+    }
+    for (const std::int32_t index : topic.second) {
+      CommittedOffset offset{.topic = topic.first,
+                             .index = index,
+                             .code = allowed ? found.code : Code::topic_authorization_failed};
+      if (offset.code == Code::none) offset = store_.find(group.name, {topic.first, index});
+      if (!group.all || offset.offset != -1) found.offsets.push_back(std::move(offset));
+    }
+  }
+  co_return found;
 }
 
 // Any node answers, because the read is linearizable. Old clients retry NOT_COORDINATOR here, and no other
 // error.
-void GroupApi::fetch_offsets(const CallPtr& call, const OffsetFetchRequest& request) {
-  if (const Code code = check_group(*call, request.group); code != Code::none)
-    return call->answer(offsets_response(*call, request, store_, code));
-  table_.refresh([this, call, &request](const Result<void>& refreshed) {
-    call->answer(offsets_response(*call, request, store_, refreshed ? Code::none : Code::not_coordinator));
-  });
+Async<std::string> GroupApi::fetch_offsets(const Call& call, const OffsetFetchRequest& request) {
+  const auto refreshed = co_await table_.await_refresh();
+  std::vector<GroupOffsets> groups;
+  std::set<std::string_view> answered;
+  for (const OffsetFetchRequest::Group& group : request.groups) {
+    if (!answered.insert(group.name).second) continue;
+    Code code = check_group(call, group.name);
+    if (code == Code::none && !refreshed) code = Code::not_coordinator;
+    GroupOffsets found = co_await offsets_of(call, group, code);
+    groups.push_back(std::move(found));
+  }
+  co_return offset_fetch_response(call.header, groups);
 }
 
 // Clients ask every broker, so each lists only its own groups.
-Async<std::string> GroupApi::list(const Call& call) {
+Async<std::string> GroupApi::list(const Call& call, const NamesRequest& states) {
   const auto refreshed = co_await table_.await_refresh();
-  std::vector<std::string> names = store_.names();
-  std::erase_if(names, [&](const std::string& name) {
-    return !refreshed || check_group(call, name) != Code::none || !coordinator_.coordinates(name);
-  });
-  Writer out;
-  out.throttle(call.since(1))
-      .code(refreshed ? Code::none : Code::coordinator_not_available)
-      .count(names.size());
-  for (const std::string& name : names) {
+  if (!refreshed) co_return list_groups_response(call.header, Code::coordinator_not_available, {});
+  std::vector<GroupDescription> groups;
+  for (const std::string& name : store_.names()) {
+    if (check_group(call, name) != Code::none || !coordinator_.coordinates(name)) continue;
     ConsumerGroup stored;
-    stored.restore(store_.members(name), 0, {});
-    out.string(name).string(stored.protocol_type());
+    const ConsumerGroup* loaded = coordinator_.find(name);
+    if (!loaded) stored.restore(store_.members(name), store_.generation(name), {});
+    GroupDescription group = (loaded ? *loaded : stored).describe(name);
+    if (states.names.empty() || std::ranges::count(states.names, group.state) > 0)
+      groups.push_back(std::move(group));
   }
-  co_return out.take();
-}
-
-Async<Code> GroupApi::look_at(const Call& call, std::string_view name,
-                              std::function<void(const ConsumerGroup&)> look) {
-  co_return co_await loop_.call<Code>([&](const auto& done) {
-    with_group(call, name, [&look, done](const FoundGroup& group) {
-      if (group) look(**group);
-      done(group ? Code::none : group.error());
-    });
-  });
+  co_return list_groups_response(call.header, Code::none, groups);
 }
 
 Async<std::string> GroupApi::describe(const Call& call, const NamesRequest& request) {
-  Writer out;
-  out.throttle(call.since(1)).count(request.names.size());
+  constexpr std::int32_t rights = operation::read | operation::describe | operation::remove;
+  std::vector<GroupDescription> groups;
   for (const std::string_view name : request.names) {
-    Writer fields;
-    const auto look = [&](const ConsumerGroup& group) {
-      if (!group.unused() || store_.exists(name)) group.describe(call.since(4), fields);
+    GroupDescription described{std::string{name}};
+    const auto look = [&](const ConsumerGroup& group, const GroupStore::Done& done) {
+      described.state = "Dead";
+      if (!group.unused() || store_.exists(name)) described = group.describe(name);
+      done(Code::none, -1);
     };
-    const Code code = co_await look_at(call, name, look);
-    const std::string described = fields.take();
-    out.code(code).string(name).raw(described);
-    if (described.empty()) out.string(code == Code::none ? "Dead" : "").string({}).string({}).count(0);
-    if (call.since(3)) out.int32(operations_omitted);
+    const Code code = co_await work_on(call, name, look);
+    groups.emplace_back(std::move(described)).code = code;
   }
-  co_return out.take();
+  co_return describe_groups_response(call.header, groups, request.with_rights ? rights : operations_omitted);
 }
 
 Async<std::string> GroupApi::remove(const Call& call, const NamesRequest& request) {
-  Writer out;
-  out.throttle(true).count(request.names.size());
+  const auto is_forbidden = [&](const CommittedOffset& offset) {
+    return !call.client->user().may_read(offset.topic);
+  };
+  std::vector<GroupDescription> groups;
   for (const std::string_view name : request.names) {
-    bool is_empty = false;
-    const auto look = [&](const ConsumerGroup& group) { is_empty = group.unused(); };
-    Code code = co_await look_at(call, name, look);
-    const auto is_forbidden = [&](const CommittedOffset& offset) {
-      return !call.client->user().may_read(offset.topic);
+    const auto erase = [&](const ConsumerGroup& group, const GroupStore::Done& done) {
+      if (!group.unused()) return done(Code::non_empty_group, -1);
+      if (!store_.exists(name)) return done(Code::group_id_not_found, -1);
+      if (std::ranges::any_of(store_.all(name), is_forbidden))
+        return done(Code::group_authorization_failed, -1);
+      store_.forget(name, done);
     };
-    if (code == Code::none && !is_empty) code = Code::non_empty_group;
-    if (code == Code::none && !store_.exists(name)) code = Code::group_id_not_found;
-    if (code == Code::none && std::ranges::any_of(store_.all(name), is_forbidden))
-      code = Code::group_authorization_failed;
-    if (code == Code::none) {
-      const auto erased = co_await store_.forget_group(std::string{name});
-      if (!erased) code = Code::coordinator_not_available;
-      coordinator_.forget(std::string{name});
-    }
-    out.string(name).code(code);
+    const Code code = co_await work_on(call, name, erase);
+    groups.push_back({std::string{name}, code == Code::illegal_generation ? Code::non_empty_group : code});
   }
-  co_return out.take();
+  co_return delete_groups_response(call.header, groups);
 }
 
 }  // namespace boato::gateway::kafka

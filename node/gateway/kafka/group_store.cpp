@@ -52,18 +52,17 @@ void GroupStore::enqueue(std::string_view group, Update update) {
   if (fresh) write_next(std::string{group});
 }
 
-// Every write is conditional on the version of the group's entry. A former coordinator thus cannot overwrite
-// the offsets of a newer generation. Commits that have queued up share one write.
+// Commits that have queued up share one write.
 void GroupStore::write_next(const std::string& group) {
   std::deque<Update>& queue = queues_.at(group);
   const std::string key = "g/" + group;
   const TableEntry* entry = table_.find(key);
   std::int32_t generation = entry ? Reader{entry->value}.int32() : 0;
   const auto outdated = [&](const Update& update) {
-    return update.generation >= 0 && update.generation != generation;
+    return is_fenced(group) || (update.generation >= 0 && update.generation != generation);
   };
   for (; !queue.empty() && outdated(queue.front()); queue.pop_front())
-    queue.front().done(Code::illegal_generation, generation);
+    queue.front().done(is_fenced(group) ? Code::not_coordinator : Code::illegal_generation, generation);
   if (queue.empty()) {
     queues_.erase(group);
     return;
@@ -71,16 +70,18 @@ void GroupStore::write_next(const std::string& group) {
   std::vector<TableChange> changes;
   std::size_t updates = 0, size = 0;
   for (const Update& update : queue) {
-    for (const TableChange& change : update.changes) size += change.key.size() + change.value->size();
+    for (const TableChange& change : update.changes)
+      size += change.key.size() + (change.value ? change.value->size() : 0);
     if (outdated(update) || (updates > 0 && size > merged_bytes_max)) break;
     if (update.advances) generation = generation % INT32_MAX + 1;
     changes.insert(changes.end(), update.changes.begin(), update.changes.end());
     ++updates;
-    if (update.advances) break;
+    if (update.advances || update.ends) break;
   }
   const auto now = std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now());
   changes.push_back({key, Writer{}.int32(generation).int64(now.time_since_epoch().count()).take(),
                      entry ? entry->version : 0});
+  if (queue[updates - 1].ends) changes.back().value.reset();
   table_.write(changes, [this, group, updates, generation](const Result<std::uint64_t>& written) {
     on_written(group, updates, generation, written);
   });
@@ -88,48 +89,39 @@ void GroupStore::write_next(const std::string& group) {
 
 void GroupStore::on_written(const std::string& group, std::size_t updates, std::int32_t generation,
                             const Result<std::uint64_t>& written) {
+  if (written) epochs_.at(group) = *written;
   Code code = Code::none;
   if (!written)
     code = written.error().code == Errc::too_large ? Code::invalid_commit_offset_size
                                                    : Code::coordinator_not_available;
-  // After a failed condition the local copy has the other write, and the updates are judged again.
+  // After a failed condition the local copy has the other write, so write_next() refuses the updates.
   if (written || written.error().code != Errc::expect_failed)
     for (std::deque<Update>& queue = queues_.at(group); updates-- > 0; queue.pop_front())
       queue.front().done(code, generation);
   write_next(group);
 }
 
-Async<Result<void>> GroupStore::erase_keys(std::string prefix, std::function<bool(std::string_view)> wanted) {
-  const auto refreshed = co_await table_.await_refresh();
-  if (!refreshed) co_return refreshed;
-  for (;;) {
-    std::vector<TableChange> changes;
-    table_.each(prefix, [&](const std::string& key, const TableEntry&) {
-      if (changes.size() < erased_keys_max && wanted(key)) changes.push_back({key});
-    });
-    if (changes.empty()) co_return {};
-    const auto written = co_await table_.await_write(std::move(changes));
-    if (!written) co_return written.error();
-  }
+// The group's own entry goes last, so that an interrupted deletion can be repeated.
+void GroupStore::forget(std::string_view group, Done done) {
+  Update update{.generation = generation(group), .done = std::move(done)};
+  for (const CommittedOffset& offset : all(group))
+    if (update.changes.size() < erased_keys_max)
+      update.changes.push_back({offset_key(offset.topic, offset.index, group)});
+  update.ends = update.changes.size() < erased_keys_max;
+  if (update.ends)
+    update.changes.push_back({"m/" + std::string{group}});
+  else
+    update.done = [this, name = std::string{group}, before = update.generation,
+                   last = std::move(update.done)](Code code, std::int32_t now) {
+      if (code == Code::none && now == before) return forget(name, last);
+      last(code == Code::none ? Code::illegal_generation : code, now);
+    };
+  enqueue(group, std::move(update));
 }
 
-Async<Result<void>> GroupStore::forget_topic(std::string topic) {
-  const auto any = [](std::string_view) { return true; };
-  co_return co_await erase_keys("o/" + topic + '/', any);
-}
-
-// The generation goes last, so that an interrupted deletion can be repeated.
-Async<Result<void>> GroupStore::forget_group(std::string group) {
-  const auto is_offset = [&](std::string_view key) {
-    CommittedOffset offset;
-    return read_offset_key(key, offset) == group;
-  };
-  const auto erased = co_await erase_keys("o/", is_offset);
-  if (!erased) co_return erased;
-  std::vector<TableChange> changes{{"m/" + group}, {"g/" + group}};
-  const auto written = co_await table_.await_write(std::move(changes));
-  if (!written) co_return written.error();
-  co_return {};
+std::uint64_t GroupStore::version(const std::string& group) const {
+  const TableEntry* entry = table_.find("g/" + group);
+  return entry ? entry->version : 0;
 }
 
 std::int32_t GroupStore::generation(std::string_view group) const {

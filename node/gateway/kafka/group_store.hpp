@@ -7,18 +7,11 @@
 #pragma once
 
 #include "node/gateway/common/table.hpp"
-#include "node/gateway/kafka/requests.hpp"
+#include "node/gateway/kafka/responses.hpp"
 
 #include <deque>
 
 namespace boato::gateway::kafka {
-
-struct CommittedOffset {
-  std::string topic;
-  std::int32_t index = 0;
-  std::int64_t offset = -1;
-  std::string metadata{};
-};
 
 class GroupStore {
  public:
@@ -26,15 +19,22 @@ class GroupStore {
 
   explicit GroupStore(Table& table) : table_{table} {}
 
+  // The version of a group's entry "g/GROUP" is its coordinator's epoch. The writes below continue the epoch
+  // that acquire() has seen. After a write of another node they fail with not_coordinator.
+  void acquire(const std::string& group) { epochs_[group] = version(group); }
+  void release(const std::string& group) { epochs_.erase(group); }
+  [[nodiscard]] bool is_writing(const std::string& group) const { return queues_.contains(group); }
+  // The answer holds only while no write is on its way.
+  [[nodiscard]] bool is_fenced(const std::string& group) const { return epochs_.at(group) != version(group); }
+
   void next_generation(std::string_view group, Done done);
   // It is refused if the group has another generation by then. A negative generation fits any.
   void commit(std::string_view group, std::int32_t generation, const std::vector<CommittedOffset>& offsets,
               Done done);
   // The same for the members.
   void save_members(std::string_view group, std::int32_t generation, std::string members, Done done);
-  // Erases the offsets of all groups in a topic.
-  Async<Result<void>> forget_topic(std::string topic);
-  Async<Result<void>> forget_group(std::string group);
+  // Erases the group with its offsets.
+  void forget(std::string_view group, Done done);
 
   // These read the local copy: see Table::refresh.
   [[nodiscard]] std::int32_t generation(std::string_view group) const;
@@ -55,16 +55,17 @@ class GroupStore {
     std::int32_t generation = -1;
     std::vector<TableChange> changes{};
     Done done;
+    bool ends = false;  // the group
   };
 
-  // Erases the keys with this prefix that `wanted` accepts.
-  Async<Result<void>> erase_keys(std::string prefix, std::function<bool(std::string_view key)> wanted);
+  [[nodiscard]] std::uint64_t version(const std::string& group) const;
   void enqueue(std::string_view group, Update update);
   void write_next(const std::string& group);
   void on_written(const std::string& group, std::size_t updates, std::int32_t generation,
                   const Result<std::uint64_t>& written);
 
   Table& table_;
+  std::map<std::string, std::uint64_t> epochs_;
   std::map<std::string, std::deque<Update>> queues_;  // of the groups that have a write on its way
 };
 

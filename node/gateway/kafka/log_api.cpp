@@ -30,30 +30,15 @@ bool is_offsets_log(const PartitionName& name, const User& user) {
   return name.topic == offsets_topic && name.index == 0 && user.may_read(name.topic);
 }
 
-std::string list_offsets_response(const Call& call, const ListOffsetsRequest& request,
-                                  const std::vector<TimedOffset>& results) {
-  Writer out;
-  out.throttle(call.since(2)).by_topic(request.parts, [&](std::size_t i) {
-    const TimedOffset& found = results[i];
-    out.code(found.code);
-    if (call.since(1))
-      out.int64(found.time).int64(found.offset);
-    else if (found.offset >= 0)
-      out.count(1).int64(found.offset);
-    else
-      out.count(0);
-    if (call.since(4)) out.int32(-1);  // leader epoch
-  });
-  return out.take();
-}
-
 }  // namespace
 
 LogApi::LogApi(Context& context, const BatchLimits& limits, const TopicSettings& settings,
-               const GroupStore& groups)
+               const GroupStore& groups, const TopicIds& ids, ReplicaWatch& replicas)
     : context_{context},
       settings_{settings},
       groups_{groups},
+      ids_{ids},
+      replicas_{replicas},
       limits_{limits},
       fetch_bytes_max_{context.settings.number("gateway.client_bytes_max")},
       sweeps_{context.loop.every(std::chrono::seconds{2}, [this] { sweep(); })} {
@@ -67,8 +52,8 @@ Result<std::shared_ptr<Partition>, Code> LogApi::partition(const PartitionName& 
   auto& partition = partitions_[{std::string{name.topic}, name.index}];
   if (!partition)
     partition = std::make_shared<Partition>(
-        context_.loop, std::make_shared<PartitionLog>(context_.calls, name.topic, name.index), limits_,
-        budget_);
+        context_.loop, std::make_shared<PartitionLog>(context_.calls, name.topic, name.index), replicas_,
+        limits_, budget_);
   return partition;
 }
 
@@ -79,25 +64,28 @@ void LogApi::produce(const CallPtr& call, const ProduceRequest& request, std::ui
   for (std::size_t i = 0; i < request.parts.size(); ++i) {
     const ProduceRequest::Part& part = request.parts[i];
     const auto target = partition(part, call->client->user().may_write(part.topic));
+    AppendRules rules = settings_.append_rules(part.topic);
+    if (request.acks != -1) rules.replicas_min = 1;
     if (request.acks < -1 || request.acks > 1)
       results->set(i, {{Code::invalid_required_acks}});
     else if (request.transactional)
       results->set(i, {{Code::transactional_id_authorization_failed, "transactions are not offered"}});
     else if (!target)
       results->set(i, {{target.error()}});
-    else if (part.records.size() > settings_.batch_bytes_max(part.topic))
-      results->set(i, {{Code::message_too_large, "the batch is larger than max.message.bytes"}});
     else
-      (*target)->append({part.records, {call->connection, roster}},
-                        [results, i](const Appended& result) { results->set(i, result); });
+      (*target)->append({part.records, {call->connection, roster}, rules},
+                        [this, results, i, &part, log = target->get()](Appended result) {
+                          if (result.stored > 0)
+                            result.log_start = std::max(settings_.start(part), log->first());
+                          results->set(i, result);
+                        });
   }
 }
 
 void LogApi::answer_produce(const Call& call, const ProduceRequest& request,
                             const std::vector<Appended>& results) {
   --producing_;
-  Writer out;
-  out.by_topic(request.parts, [&](std::size_t i) {
+  for (std::size_t i = 0; i < results.size(); ++i) {
     const Appended& result = results[i];
     const bool refused = result.refusal.code != Code::none;
     context_.counts.messages_in += static_cast<std::uint64_t>(result.stored);
@@ -108,46 +96,43 @@ void LogApi::answer_produce(const Call& call, const ProduceRequest& request,
       call.client->close("a batch with acks=0 for " + std::string{request.parts[i].topic.substr(0, 255)} +
                          " was refused with error " + std::to_string(static_cast<int>(result.refusal.code)));
     }
-    out.code(result.refusal.code).int64(refused ? -1 : result.offset);
-    if (call.since(2)) out.int64(-1);  // log append time
-    if (call.since(5)) out.int64(-1);  // log start offset
-    if (call.since(8)) out.count(0).string_or_null(result.refusal.detail);
-  });
-  call.answer(request.acks == 0 ? std::string{} : out.throttle(call.since(1)).take());
+  }
+  call.answer(request.acks == 0 ? std::string{} : produce_response(call.header, request, results));
+  if (std::ranges::any_of(results, &Appended::must_reconnect)) call.client->close();
 }
 
 void LogApi::init_producer_id(const CallPtr& call, const InitProducerIdRequest& request) {
-  Writer out;
-  out.throttle(true);
-  if (request.transactional)
-    out.code(Code::transactional_id_authorization_failed).int64(-1).int16(-1);
-  else
-    out.code(Code::none).int64(new_producer_id()).int16(0);
-  call->answer(out.take());
+  const Code code = request.transactional ? Code::transactional_id_authorization_failed : Code::none;
+  call->answer(init_producer_id_response(call->header, code, request.transactional ? -1 : new_producer_id()));
 }
 
 void LogApi::fetch(const CallPtr& call, const FetchRequest& request) {
   if (request.session != 0)
-    return call->answer(
-        Writer{}.throttle(true).code(Code::fetch_session_id_not_found).int32(0).count(0).take());
+    return call->answer(fetch_response(call->header, Code::fetch_session_id_not_found, request, {}));
   const auto fetch =
       std::make_shared<Fetch>(call, request, fetch_bytes_max_, [this, key = call.get()](std::size_t records) {
         context_.counts.messages_out += records;
         fetches_.erase(key);
       });
   fetches_[call.get()] = fetch;
-  for (const FetchRequest::Part& part : request.parts) {
+  for (FetchRequest::Part part : request.parts) {
+    const std::string name = request.by_id ? ids_.name_of(part.topic) : std::string{part.topic};
+    part.topic = name;
     const User& user = call->client->user();
     if (!call->since(4))  // older versions cannot carry record format 2
       fetch->add(Code::unsupported_version);
+    else if (request.by_id && name.empty())
+      fetch->add(Code::unknown_topic_id);
+    else if (!user.may_read(name))
+      fetch->add(Code::topic_authorization_failed);
     else if (is_offsets_log(part, user))
       fetch->add(
           read_offsets_log(groups_, user, part.offset, static_cast<std::size_t>(std::max(part.bytes_max, 0))),
           offsets_log_end(groups_));
-    else if (user.may_read(part.topic) && part.offset < settings_.start(part))
-      fetch->add(Code::offset_out_of_range);
+    else if (part.offset < settings_.start(part))
+      fetch->add(Code::offset_out_of_range, settings_.start(part));
     else
-      fetch->add(partition(part, user.may_read(part.topic)));
+      fetch->add(partition(part, true), settings_.start(part));
   }
   fetch->start(context_.loop);
 }
@@ -163,7 +148,7 @@ struct LogApi::OffsetSearch {
 void LogApi::list_offsets(const CallPtr& call, const ListOffsetsRequest& request) {
   constexpr int searches_at_once = 8;
   const auto answer = [call, &request](const auto& all) {
-    call->answer(list_offsets_response(*call, request, all));
+    call->answer(list_offsets_response(call->header, request, all));
   };
   const auto search =
       std::make_shared<OffsetSearch>(OffsetSearch{call, request, {request.parts.size(), answer}});

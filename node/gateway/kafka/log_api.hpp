@@ -6,14 +6,15 @@
 #include "node/gateway/kafka/call.hpp"
 #include "node/gateway/kafka/fetch.hpp"
 #include "node/gateway/kafka/group_store.hpp"
+#include "node/gateway/kafka/topic_ids.hpp"
 #include "node/gateway/kafka/topic_settings.hpp"
 
 namespace boato::gateway::kafka {
 
 class LogApi {
  public:
-  LogApi(Context& context, const BatchLimits& limits, const TopicSettings& settings,
-         const GroupStore& groups);
+  LogApi(Context& context, const BatchLimits& limits, const TopicSettings& settings, const GroupStore& groups,
+         const TopicIds& ids, ReplicaWatch& replicas);
 
   // `roster` changes whenever the set of brokers does.
   void produce(const CallPtr& call, const ProduceRequest& request, std::uint64_t roster);
@@ -34,6 +35,8 @@ class LogApi {
   Context& context_;
   const TopicSettings& settings_;
   const GroupStore& groups_;
+  const TopicIds& ids_;
+  ReplicaWatch& replicas_;
   const BatchLimits limits_;
   const std::size_t fetch_bytes_max_;
   const std::shared_ptr<CacheBudget> budget_ = std::make_shared<CacheBudget>();

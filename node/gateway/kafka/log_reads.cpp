@@ -11,14 +11,14 @@ namespace boato::gateway::kafka {
 namespace {
 
 constexpr std::size_t scan_page_bytes = std::size_t{4} << 20;
-constexpr auto scan_within = std::chrono::seconds{20}, clock_skew_max = std::chrono::seconds{60};
+
 constexpr int producer_random_bits = 31;
 
 }  // namespace
 
 Async<Result<void>> scan_log(AsyncPeer& peer, const Topic& topic, std::uint64_t first, std::uint64_t last,
-                             std::function<bool(const LogPage&)> visit) {
-  const auto deadline = std::chrono::steady_clock::now() + scan_within;
+                             std::function<bool(const LogPage&)> visit, Duration within) {
+  const auto deadline = std::chrono::steady_clock::now() + within;
   while (first <= last) {
     if (std::chrono::steady_clock::now() > deadline)
       co_return Error{Errc::timeout, "the log is too long to search"};
@@ -37,6 +37,10 @@ Code read_error_code(const Error& error) {
     case Errc::not_allowed: return Code::topic_authorization_failed;
     default: return Code::not_leader_or_follower;
   }
+}
+
+std::int64_t first_offset(const Topic& topic, const LogBounds& bounds) {
+  return is_compacted(topic.contract()) ? 0 : static_cast<std::int64_t>(bounds.first) - 1;
 }
 
 Async<Fetched> read_history(PartitionLog& log, std::int64_t offset, std::size_t bytes_max) {
@@ -76,14 +80,12 @@ std::int64_t new_producer_id() {
 
 Async<Result<std::optional<Sequences>>> find_sequences(AsyncPeer& peer, const Topic& topic,
                                                        const ProducerStamp& batch) {
-  const std::chrono::seconds created{batch.id >> producer_random_bits};
-  const WallTime since{std::max(created, clock_skew_max) - clock_skew_max};
-  const auto bounds = co_await peer.bounds(topic, since);
+  const auto bounds = co_await peer.bounds(topic, std::nullopt);
   if (!bounds) co_return bounds.error();
   std::optional<Sequences> found;
-  for (std::uint64_t records = look_back_records / 64; records <= look_back_records; records *= 8) {
+  for (std::uint64_t records = look_back_records / 512; records <= look_back_records; records *= 8) {
     found.reset();
-    const std::uint64_t first = number_before(bounds->last + 1, records, bounds->at_time);
+    const std::uint64_t first = number_before(bounds->last + 1, records, bounds->first);
     // Compaction may have removed newer records of the producer than those before a hole.
     std::uint64_t next = first;
     const auto go_to = [&](std::uint64_t number) {
@@ -100,7 +102,7 @@ Async<Result<std::optional<Sequences>>> find_sequences(AsyncPeer& peer, const To
       return true;
     });
     if (!scanned) co_return scanned.error();
-    if (first == bounds->at_time || (found && found->reaches(batch))) break;
+    if (first == bounds->first || (found && found->reaches(batch))) break;
   }
   co_return found;
 }

@@ -10,6 +10,9 @@ namespace boato::gateway::kafka {
 // What a consumer is told about an error. Clients retry all but the errors about the topic itself.
 [[nodiscard]] Code read_error_code(const Error& error);
 
+// Compaction does not move the first offset.
+[[nodiscard]] std::int64_t first_offset(const Topic& topic, const LogBounds& bounds);
+
 struct Fetched {
   Code code = Code::none;
   std::vector<Event> events{};
@@ -31,7 +34,8 @@ struct FetchedBatch {
 
 // Calls `visit` for the pages with the numbers `first` to `last`, until it returns false.
 Async<Result<void>> scan_log(AsyncPeer& peer, const Topic& topic, std::uint64_t first, std::uint64_t last,
-                             std::function<bool(const LogPage&)> visit);
+                             std::function<bool(const LogPage&)> visit,
+                             Duration within = std::chrono::seconds{20});
 
 inline constexpr std::uint64_t look_back_records = 65536;
 [[nodiscard]] inline std::uint64_t number_before(std::uint64_t number, std::uint64_t distance,
@@ -39,7 +43,7 @@ inline constexpr std::uint64_t look_back_records = 65536;
   return std::max(number - std::min(number, distance), lowest);
 }
 
-// A producer id contains the time of its creation, which bounds the search for the producer's records.
+// The ID contains the time of its creation, because gateways of release 0.3.0 bound their search by it.
 [[nodiscard]] std::int64_t new_producer_id();
 // Searches the end of the log for the records of this batch's producer.
 Async<Result<std::optional<Sequences>>> find_sequences(AsyncPeer& peer, const Topic& topic,

@@ -80,6 +80,12 @@ std::string headers_of(const Event& event) {
   return encode_headers(headers);
 }
 
+std::optional<std::int64_t> append_time_of(const Event& event) {
+  const auto* time = std::get_if<double>(event.find(time_attribute));
+  return time && *time >= 0 && *time < 0x1p53 ? std::optional{static_cast<std::int64_t>(*time)}
+                                              : std::nullopt;
+}
+
 // It stands for a key that an event cannot have.
 std::string key_digest(std::string_view key) {
   std::string digest(crypto_generichash_BYTES, 0);
@@ -101,14 +107,18 @@ bool EventChunk::add(const Record& record) {
     return false;
   bytes_ += size;
   BatchEvent& event = events_.emplace_back(BatchEvent{bytes(value)});
-  event.attributes.push_back({time_attribute, record.time});
+  // A second attribute would reach the consumers of release 0.3.0 as a header, so the type marks an append
+  // time.
+  event.attributes.push_back({time_attribute, record.has_append_time ? Value{static_cast<double>(record.time)}
+                                                                     : Value{record.time}});
   if (key.size() <= event_key_bytes_max) event.key = key;
   const bool headers_fit = record.headers.empty() || add_headers(record.headers, event.attributes);
-  if (!headers_fit || !record.value || (record.key && event.key.empty())) {
+  if (!headers_fit || !record.value || ((record.key || compacted_) && event.key.empty())) {
     event.payload = keep(wrap_record(record));
     event.content_type = wrapped_type;
   }
-  if (compacted_ && event.key.empty()) event.key = kept_.emplace_back(key_digest(key));
+  if (compacted_ && event.key.empty())
+    event.key = kept_.emplace_back(key_digest(key) + (record.key ? "" : "null"));
   if (compacted_ && !record.value) event.attributes.push_back({tombstone_attribute, true});
   return true;
 }
@@ -153,7 +163,7 @@ void EventChunk::clear() {
 
 std::int64_t time_of(const Event& event) {
   const auto* given = std::get_if<std::int64_t>(event.find(time_attribute));
-  return given ? *given : event.time().time_since_epoch().count() / 1000;
+  return given ? *given : append_time_of(event).value_or(event.time().time_since_epoch().count() / 1000);
 }
 
 std::optional<ProducerStamp> stamp_of(const Event& event) {
@@ -170,7 +180,9 @@ std::size_t append_batch(std::span<const Event> events, std::int64_t end, std::s
   std::size_t count = 0;
   for (const Event& event : events) {
     const Envelope envelope = unwrap(event, "kafka");
-    Record record{.time = time_of(event), .value = envelope.payload};
+    Record record{.time = time_of(event),
+                  .value = envelope.payload,
+                  .has_append_time = append_time_of(event).has_value()};
     std::string headers;
     if (envelope.metadata.empty() || !unwrap_record(envelope, record)) {
       if (!event.key().empty()) record.key = event.key();

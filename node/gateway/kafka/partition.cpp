@@ -4,7 +4,7 @@
 namespace boato::gateway::kafka {
 namespace {
 
-constexpr int appender_sweeps = 150, tail_sweeps = 10, index_sweeps = 1800;
+constexpr int appender_sweeps = 150, tail_sweeps = 10, index_sweeps = 1800, first_sweeps = 15;
 constexpr auto partition_patience = std::chrono::seconds{1};
 constexpr std::size_t stalled_reads_max = 4;
 
@@ -27,6 +27,8 @@ void Partition::publish_queued() {
                 self->appends_wanted_ = exists ? appender_sweeps : 0;
                 for (std::size_t i = 0; i < results.size(); ++i) {
                   if (results[i].offset >= 0) self->acknowledged_end_ = results[i].offset + results[i].stored;
+                  if (results[i].offset >= 0 && results[i].offset < self->first_)
+                    self->first_ = 0;  // a new topic
                   answers[i](results[i]);
                 }
                 self->publish_queued();
@@ -51,6 +53,8 @@ Async<Result<Partition::Following>> Partition::subscribe_to_tail() {
   if (!topic) co_return topic.error();
   const auto bounds = co_await log_->peer().bounds(*topic, std::nullopt);
   if (!bounds) co_return Errc::timeout;
+  first_ = first_offset(*topic, *bounds);
+  first_holds_ = first_sweeps;
   Following following;
   following.tail = std::make_shared<LogTail>(static_cast<std::int64_t>(bounds->last), budget_);
   const auto wake = loop_.here([weak = weak_from_this()] {
@@ -140,13 +144,23 @@ bool Partition::is_stalled() const { return failed_ || std::chrono::steady_clock
 void Partition::find(std::int64_t time, std::int64_t start, std::function<void(const TimedOffset&)> done) {
   loop_.spawn(times_.find(time, start),
               [self = shared_from_this(), time, done = std::move(done)](const TimedOffset& found) {
+                if (time == TimeIndex::earliest && found.code == Code::none) self->first_ = found.offset;
                 if (time >= 0 && found.code != Code::unknown_topic_or_partition)
                   self->index_wanted_ = index_sweeps;
                 done(found);
               });
 }
 
+std::int64_t Partition::first() {
+  if (first_holds_ == 0) {
+    first_holds_ = first_sweeps;
+    find(TimeIndex::earliest, 0, [](const TimedOffset&) {});
+  }
+  return first_;
+}
+
 bool Partition::sweep() {
+  if (first_holds_ > 0) --first_holds_;
   std::erase_if(watchers_, [](const auto& watcher) { return watcher.expired(); });
   if (appends_wanted_ > 0) --appends_wanted_;
   if (index_wanted_ > 0) --index_wanted_;

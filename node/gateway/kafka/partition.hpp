@@ -11,9 +11,9 @@ namespace boato::gateway::kafka {
 
 class Partition : public std::enable_shared_from_this<Partition> {
  public:
-  Partition(Loop& loop, std::shared_ptr<PartitionLog> log, const BatchLimits& limits,
+  Partition(Loop& loop, std::shared_ptr<PartitionLog> log, ReplicaWatch& replicas, const BatchLimits& limits,
             std::shared_ptr<CacheBudget> budget)
-      : loop_{loop}, log_{std::move(log)}, budget_{std::move(budget)}, appender_{*log_, limits} {}
+      : loop_{loop}, log_{std::move(log)}, budget_{std::move(budget)}, appender_{*log_, replicas, limits} {}
 
   // Batches are published in the order of the calls. `done` must keep the batch's memory alive.
   void append(const Append& append, std::function<void(const Appended&)> done);
@@ -24,6 +24,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   [[nodiscard]] const LogTail* tail() const { return tail_.get(); }
   // The offset behind the newest record that this node knows of. It needs a tail, which may lag behind it.
   [[nodiscard]] std::int64_t end() const { return std::max(tail_->end(), acknowledged_end_); }
+  // The first offset that the retention has left, as this node last saw it. A call may start another look.
+  [[nodiscard]] std::int64_t first();
   // The task runs whenever the tail changes, for as long as it exists.
   void watch(const std::shared_ptr<Loop::Task>& task);
   // If `done` returns false, the next read at this offset gets the batch. It may run at once.
@@ -60,7 +62,8 @@ class Partition : public std::enable_shared_from_this<Partition> {
   std::vector<Append> queued_;
   std::vector<std::function<void(const Appended&)>> queued_answers_;
   bool publishing_ = false;
-  std::int64_t acknowledged_end_ = 0;
+  std::int64_t acknowledged_end_ = 0, first_ = 0;
+  int first_holds_ = 0;  // for so many more sweeps
   std::shared_ptr<LogTail> tail_;
   Subscription subscription_;
   ReadAheads readers_, older_readers_;  // between two fetches; the older ones since before the last sweep

@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t batch_prefix_bytes = 12;  // the base offset and the length
 constexpr std::size_t batch_crc_at = 17, batch_checked_at = 21, batch_header_bytes = 61;
 constexpr std::int8_t batch_format = 2;
-constexpr int compression_bits = 0x07, transaction_bits = 0x30;
+constexpr int compression_bits = 0x07, append_time_bit = 0x08, transaction_bits = 0x30;
 
 std::uint32_t crc32c(std::string_view data) {
   // The function only reads its argument.
@@ -105,10 +105,13 @@ Refusal BatchReader::open(std::string_view input, std::size_t bytes_max) {
   records_ = Reader{records};
   largest_ = 0;
   has_null_key_ = false;
+  times_ = {INT64_MAX, INT64_MIN};
   for (std::int32_t i = 0; i < stamp_.count && records_.ok(); ++i) {
     const Record record = next();
     if (!are_headers(record.headers)) records_.fail();
     has_null_key_ = has_null_key_ || !record.key;
+    if (record.time != -1)
+      times_ = {std::min(times_.first, record.time), std::max(times_.second, record.time)};
     largest_ = std::max(
         largest_, record.key.value_or("").size() + record.value.value_or("").size() + record.headers.size());
   }
@@ -132,8 +135,15 @@ Record BatchReader::next() {
 }
 
 bool BatchWriter::add(std::int64_t offset, const Record& record, std::size_t size_max) {
+  if (count_ > 0 &&
+      (record.has_append_time != has_append_time_ || (has_append_time_ && record.time != base_time_))) {
+    finish();
+    begin_ = out_.size();
+    count_ = last_delta_ = 0;
+  }
   if (count_ == 0) {
     base_offset_ = offset;
+    has_append_time_ = record.has_append_time;
     base_time_ = time_max_ = record.time;
   }
   const std::int64_t delta = offset - base_offset_;
@@ -168,7 +178,7 @@ void BatchWriter::finish(std::int64_t end) {
   Writer header;
   header.int64(base_offset_).count(out_.size() - begin_ - batch_prefix_bytes);
   header.int32(-1).int8(batch_format).int32(0);  // no leader epoch; the checksum follows below
-  header.int16(0).int32(last_delta_).int64(base_time_).int64(time_max_);
+  header.int16(has_append_time_ ? append_time_bit : 0).int32(last_delta_).int64(base_time_).int64(time_max_);
   header.int64(-1).int16(-1).int32(-1).int32(count_);  // no producer
   out_.replace(begin_, batch_header_bytes, header.take());
   std::string checksum;

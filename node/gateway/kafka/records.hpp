@@ -16,7 +16,8 @@ struct RecordHeader {
 struct Record {
   std::int64_t time = 0;  // milliseconds since 1970
   Nullable key{}, value{};
-  std::string_view headers{};  // encoded, with their count; empty if there are none
+  std::string_view headers{};    // encoded, with their count; empty if there are none
+  bool has_append_time = false;  // the broker has set the time
 };
 
 // Calls `f` with each header at the reader's position.
@@ -53,6 +54,8 @@ class BatchReader {
   // The size of the largest record, with its key and headers.
   [[nodiscard]] std::size_t largest() const { return largest_; }
   [[nodiscard]] bool has_null_key() const { return has_null_key_; }
+  // The lowest and the highest timestamp.
+  [[nodiscard]] std::pair<std::int64_t, std::int64_t> times() const { return times_; }
   // It may be called stamp().count times.
   Record next();
   // Frees the decompressed records.
@@ -65,9 +68,11 @@ class BatchReader {
   std::int64_t base_time_ = 0;
   std::size_t largest_ = 0;
   bool has_null_key_ = false;
+  std::pair<std::int64_t, std::int64_t> times_;
 };
 
-// Appends one uncompressed batch to a string.
+// Appends an uncompressed batch to a string. A batch has one append time, so each change of it begins
+// another.
 class BatchWriter {
  public:
   explicit BatchWriter(std::string& out) : out_{out}, begin_{out.size()} {}
@@ -83,6 +88,7 @@ class BatchWriter {
   std::size_t begin_;
   std::int64_t base_offset_ = 0, base_time_ = 0, time_max_ = 0;
   std::int32_t last_delta_ = 0, count_ = 0;
+  bool has_append_time_ = false;
 };
 
 }  // namespace boato::gateway::kafka

@@ -3,6 +3,8 @@
 
 #include <boato/nodes.hpp>
 
+#include "node/gateway/kafka/brokers.hpp"
+
 namespace boato::gateway::kafka {
 namespace {
 
@@ -40,8 +42,26 @@ Async<> ReplicaWatch::refresh() {
   const auto nodes = co_await context_.loop.work([this] { return list_nodes(context_.peer, Duration{0}); });
   if (!nodes) co_return;
   down_.clear();
-  for (const NodeInfo& node : *nodes)
+  has_short_ids_ = true;
+  std::set<std::int32_t> ids;
+  for (const NodeInfo& node : *nodes) {
     if (node.state != NodeInfo::State::up) down_.insert(node.id);
+    if (node.state == NodeInfo::State::left ||
+        (!node.stores && std::ranges::count(presence_.gateways(), node.id, &Member::id) == 0))
+      continue;
+    const bool is_older =
+        node.version.empty() || node.version.starts_with("0.1.") || node.version.starts_with("0.3.");
+    if (is_older || !ids.insert(broker_id(node.id) & short_id_bits_).second) has_short_ids_ = false;
+  }
+}
+
+Async<std::int64_t> ReplicaWatch::count_complete(std::string log) {
+  const Semaphore::Permit permit = co_await surveys_.acquire();
+  const auto replicas = co_await context_.loop.work([&] { return context_.peer.replicas(log); });
+  if (!replicas) co_return 0;
+  co_return std::ranges::count_if(*replicas, [](const ReplicaInfo& replica) {
+    return replica.answered && replica.keeps.configuration > 0 && replica.keeps.behind == 0;
+  });
 }
 
 bool ReplicaWatch::is_in_sync(const PeerId& replica, const std::string& log) const {

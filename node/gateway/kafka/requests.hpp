@@ -5,6 +5,7 @@
 #include "node/gateway/kafka/wire.hpp"
 
 #include <array>
+#include <span>
 #include <variant>
 
 namespace boato::gateway::kafka {
@@ -44,6 +45,9 @@ struct RequestHeader {
   std::int16_t version = 0;
   std::int32_t correlation = 0;
   std::string_view client_id;
+  bool flexible = false;
+
+  [[nodiscard]] bool since(int first) const { return version >= first; }
 };
 
 struct ApiVersionsRequest {};
@@ -54,11 +58,17 @@ struct SaslAuthenticateRequest {
   std::string_view token;
 };
 
-struct MetadataRequest {
-  std::vector<std::string_view> topics;
-  bool all = false, may_create = true;
+// It has a name or an ID.
+struct TopicReference {
+  std::string_view name{}, id{};
 };
-struct DescribeClusterRequest {};
+struct MetadataRequest {
+  std::vector<TopicReference> topics;
+  bool all = false, may_create = true, with_cluster_rights = false, with_topic_rights = false;
+};
+struct DescribeClusterRequest {
+  bool with_rights = false;
+};
 struct ConfigChange {
   enum class Operation : std::uint8_t { set, remove, append, subtract };
   std::string_view name, value;
@@ -72,7 +82,7 @@ struct ConfigResource {
 };
 struct ConfigsRequest {
   std::vector<ConfigResource> resources;
-  bool validate_only = false;
+  bool validate_only = false, with_synonyms = false;
 };
 struct NewTopic {
   std::string_view name;
@@ -85,8 +95,12 @@ struct CreateTopicsRequest {  // also CreatePartitions
   std::vector<NewTopic> topics;
   bool validate_only = false;
 };
-struct NamesRequest {  // DeleteTopics, ListGroups, DescribeGroups and DeleteGroups
+struct DeleteTopicsRequest {
+  std::vector<TopicReference> topics;
+};
+struct NamesRequest {  // the groups of DescribeGroups and DeleteGroups, or the states of ListGroups
   std::vector<std::string_view> names;
+  bool with_rights = false;
 };
 
 struct PartitionName {
@@ -110,6 +124,7 @@ struct FetchRequest {
     std::int32_t bytes_max = 0;
   };
   std::int32_t wait_ms = 0, bytes_min = 0, bytes_max = INT32_MAX, session = 0;
+  bool by_id = false;  // the parts have IDs in place of names
   std::vector<Part> parts;
 };
 struct ListOffsetsRequest {
@@ -127,7 +142,7 @@ struct DeleteRecordsRequest {
 };
 
 struct FindCoordinatorRequest {
-  std::string_view key;
+  std::vector<std::string_view> keys;
   bool for_group = true;
 };
 // The member that sends a group request. `instance` is empty unless the member is static.
@@ -147,6 +162,7 @@ struct JoinGroupRequest {
 struct SyncGroupRequest {
   Sender sender;
   std::vector<NamedBlob> assignments;
+  std::string_view protocol_type{}, protocol{};  // empty: any
 };
 struct HeartbeatRequest {
   Sender sender;
@@ -162,24 +178,33 @@ struct OffsetCommitRequest {
   };
   Sender sender;
   std::vector<Part> parts;
+  std::int64_t retention_ms = -1;
 };
 struct OffsetFetchRequest {
-  std::string_view group;
-  std::vector<PartitionName> parts;
-  bool all = false;
+  struct Group {
+    std::string_view name;
+    std::vector<PartitionName> parts{};
+    bool all = false;
+  };
+  std::vector<Group> groups;
 };
 
 using RequestBody =
     std::variant<ApiVersionsRequest, SaslHandshakeRequest, SaslAuthenticateRequest, MetadataRequest,
-                 CreateTopicsRequest, NamesRequest, ConfigsRequest, DescribeClusterRequest,
-                 DeleteRecordsRequest, ProduceRequest, InitProducerIdRequest, FetchRequest,
-                 ListOffsetsRequest, FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest,
+                 CreateTopicsRequest, DeleteTopicsRequest, NamesRequest, ConfigsRequest,
+                 DescribeClusterRequest, DeleteRecordsRequest, ProduceRequest, InitProducerIdRequest,
+                 FetchRequest, ListOffsetsRequest, FindCoordinatorRequest, JoinGroupRequest, SyncGroupRequest,
                  HeartbeatRequest, LeaveGroupRequest, OffsetCommitRequest, OffsetFetchRequest>;
 
 // `frame` has no length prefix. The result is empty, or says why the request cannot be answered.
 [[nodiscard]] std::string decode_request(std::string_view frame, RequestHeader& header, RequestBody& body);
 
-// The body of the response. A version that is too new gets UNSUPPORTED_VERSION in the layout of version 0.
-[[nodiscard]] std::string api_versions_response(std::int16_t version);
+struct OfferedApi {
+  Api api;
+  std::int16_t version_max, first_flexible;
+  RequestBody (*read)(Reader&, int version);
+};
+inline constexpr std::int16_t api_versions_max = 3;
+[[nodiscard]] std::span<const OfferedApi> offered_apis();
 
 }  // namespace boato::gateway::kafka

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The Kafka gateway: it passes each request to the class that answers it.
 #include "node/gateway/kafka/group_api.hpp"
+#include "node/gateway/kafka/group_report.hpp"
 #include "node/gateway/kafka/log_api.hpp"
 #include "node/gateway/kafka/metadata_api.hpp"
 #include "node/gateway/kafka/session.hpp"
@@ -24,12 +25,14 @@ class KafkaService : public Service {
         pipelined_bytes_max_{context.settings.number("gateway.client_bytes_max")},
         table_{std::move(table)},
         store_{*table_},
-        settings_{context.settings, *table_},
-        admin_{context, *table_, settings_, store_},
-        metadata_{context, *table_, admin_},
-        topics_{context, *table_, settings_, admin_},
-        logs_{context, limits_, settings_, store_},
-        groups_{context, *table_, store_},
+        settings_{context, *table_},
+        ids_{context, *table_},
+        replicas_{context, table_->presence()},
+        admin_{context, *table_, settings_, ids_},
+        metadata_{context, *table_, ids_, admin_, replicas_},
+        topics_{context, *table_, settings_, ids_, admin_},
+        logs_{context, limits_, settings_, store_, ids_, replicas_},
+        groups_{context, *table_, store_, ids_},
         roster_checks_{context.loop.every(std::chrono::milliseconds{250}, [this] { check_roster(); })} {}
 
   [[nodiscard]] std::shared_ptr<Session> accept(std::shared_ptr<Client> client,
@@ -57,12 +60,14 @@ class KafkaService : public Service {
       case Api::fetch: return logs_.fetch(call, std::get<FetchRequest>(body));
       case Api::list_offsets: return logs_.list_offsets(call, std::get<ListOffsetsRequest>(body));
       case Api::metadata: return answer(call, metadata_.metadata(*call, std::get<MetadataRequest>(body)));
-      case Api::describe_cluster: return answer(call, metadata_.describe_cluster(*call));
-      case Api::create_topics:
+      case Api::describe_cluster:
+        return answer(call, metadata_.describe_cluster(*call, std::get<DescribeClusterRequest>(body)));
       case Api::create_partitions:
+        return answer(call, topics_.add_partitions(*call, std::get<CreateTopicsRequest>(body)));
+      case Api::create_topics:
         return answer(call, topics_.create_topics(*call, std::get<CreateTopicsRequest>(body)));
       case Api::delete_topics:
-        return answer(call, topics_.delete_topics(*call, std::get<NamesRequest>(body)));
+        return answer(call, topics_.delete_topics(*call, std::get<DeleteTopicsRequest>(body)));
       case Api::delete_records:
         return answer(call, topics_.delete_records(*call, std::get<DeleteRecordsRequest>(body)));
       case Api::describe_configs:
@@ -70,18 +75,20 @@ class KafkaService : public Service {
       case Api::alter_configs:
       case Api::incremental_alter_configs:
         return answer(call, topics_.alter_configs(*call, std::get<ConfigsRequest>(body)));
-      case Api::list_groups: return answer(call, groups_.list(*call));
+      case Api::list_groups: return answer(call, groups_.list(*call, std::get<NamesRequest>(body)));
       case Api::describe_groups: return answer(call, groups_.describe(*call, std::get<NamesRequest>(body)));
       case Api::delete_groups: return answer(call, groups_.remove(*call, std::get<NamesRequest>(body)));
       case Api::find_coordinator:
-        return GroupApi::find_coordinator(call, std::get<FindCoordinatorRequest>(body),
-                                          metadata_.brokers(*call));
+        return answer(call, GroupApi::find_coordinator(*call, std::get<FindCoordinatorRequest>(body),
+                                                       metadata_.brokers(*call), replicas_));
       case Api::join_group: return groups_.join(call, std::get<JoinGroupRequest>(body));
       case Api::sync_group: return groups_.sync(call, std::get<SyncGroupRequest>(body));
       case Api::heartbeat: return groups_.heartbeat(call, std::get<HeartbeatRequest>(body));
       case Api::leave_group: return groups_.leave(call, std::get<LeaveGroupRequest>(body));
-      case Api::offset_commit: return groups_.commit(call, std::get<OffsetCommitRequest>(body));
-      case Api::offset_fetch: return groups_.fetch_offsets(call, std::get<OffsetFetchRequest>(body));
+      case Api::offset_commit:
+        return answer(call, groups_.commit(*call, std::get<OffsetCommitRequest>(body)));
+      case Api::offset_fetch:
+        return answer(call, groups_.fetch_offsets(*call, std::get<OffsetFetchRequest>(body)));
       case Api::api_versions:
       case Api::sasl_handshake:
       case Api::sasl_authenticate: return;  // the session answers these
@@ -101,6 +108,8 @@ class KafkaService : public Service {
   const std::unique_ptr<Table> table_;
   GroupStore store_;
   TopicSettings settings_;
+  TopicIds ids_;
+  ReplicaWatch replicas_;
   TopicAdmin admin_;
   MetadataApi metadata_;
   TopicApi topics_;
@@ -109,6 +118,9 @@ class KafkaService : public Service {
   std::vector<PeerId> roster_;
   std::uint64_t connections_ = 0, roster_changes_ = 0;
   Loop::Handle roster_checks_;
+  Loop::Handle reports_ = context_.loop.every(std::chrono::seconds{2}, [this] {
+    report_log_groups(context_.peer, coordinated_groups(groups_.coordinator(), store_, settings_));
+  });
 };
 
 }  // namespace

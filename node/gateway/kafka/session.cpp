@@ -56,12 +56,12 @@ void KafkaSession::start(std::string_view frame) {
   call->answer = [weak = weak_from_this(), number = answered_ + pending_.size()](std::string response) {
     if (const auto self = weak.lock()) self->on_answer(number, std::move(response));
   };
-  pending_.push_back({call->header.correlation, frame.size()});
+  pending_.push_back({response_header(call->header), frame.size()});
   pending_bytes_ += frame.size();
   only_produces_ = call->header.api == Api::produce;
   if (!std::exchange(labelled_, true)) client_->set_label(std::string{call->header.client_id.substr(0, 128)});
 
-  if (call->header.api == Api::api_versions) return call->answer(api_versions_response(call->header.version));
+  if (call->header.api == Api::api_versions) return call->answer(api_versions_response(call->header));
   if (const auto* request = std::get_if<SaslHandshakeRequest>(&call->body)) return handshake(*call, *request);
   if (const auto* request = std::get_if<SaslAuthenticateRequest>(&call->body))
     return authenticate(call, *request);
@@ -75,8 +75,7 @@ void KafkaSession::on_answer(std::uint64_t number, std::string response) {
     const Pending& first = pending_.front();
     pending_bytes_ -= first.request_bytes;
     if (first.response->empty()) continue;
-    client_->write(
-        Writer{}.count(sizeof first.correlation + first.response->size()).int32(first.correlation).take());
+    client_->write(Writer{}.count(first.header.size() + first.response->size()).raw(first.header).take());
     client_->write(*first.response);
   }
   client_->set_reading(true);
@@ -87,7 +86,7 @@ void KafkaSession::handshake(const Call& call, const SaslHandshakeRequest& reque
   const bool scram = request.mechanism == scram_mechanism;
   Code code = scram || request.mechanism == "PLAIN" ? Code::none : Code::unsupported_sasl_mechanism;
   if (login_ != Login::none) code = Code::illegal_sasl_state;
-  call.answer(Writer{}.code(code).count(2).string("PLAIN").string(scram_mechanism).take());
+  call.answer(sasl_handshake_response(code, {"PLAIN", scram_mechanism}));
   if (code != Code::none)
     return client_->close("only one SASL handshake, for PLAIN or SCRAM-SHA-256, is allowed");
   if (scram) scram_ = std::make_unique<ScramLogin>(setup_.find_user);
@@ -96,10 +95,7 @@ void KafkaSession::handshake(const Call& call, const SaslHandshakeRequest& reque
 
 void KafkaSession::authenticate(const CallPtr& call, const SaslAuthenticateRequest& request) {
   const auto answer = [call](Code code, std::string_view detail, std::string_view token = {}) {
-    Writer out;
-    out.code(code).string_or_null(detail).blob(token);
-    if (call->since(1)) out.int64(0);  // the session does not expire
-    call->answer(out.take());
+    call->answer(sasl_authenticate_response(call->header, {code, std::string{detail}}, token));
   };
   if (login_ != Login::awaits_request) {
     answer(Code::illegal_sasl_state, "a SASL handshake must come first");

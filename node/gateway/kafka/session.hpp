@@ -29,7 +29,7 @@ class KafkaSession : public Session, public std::enable_shared_from_this<KafkaSe
  private:
   enum class Login : std::uint8_t { none, awaits_request, awaits_token, done };
   struct Pending {
-    std::int32_t correlation = 0;
+    std::string header;  // of the response
     std::size_t request_bytes = 0;
     std::optional<std::string> response{};
   };

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/time_index.hpp"
 
-#include <boato/compaction.hpp>
-
 #include "node/gateway/kafka/mapping.hpp"
 
 namespace boato::gateway::kafka {
@@ -14,7 +12,7 @@ constexpr std::size_t block_records_max = 4096, time_blocks_max = 16384;
 
 Async<TimedOffset> TimeIndex::find(std::int64_t time, std::int64_t start) {
   constexpr std::int64_t time_max = INT64_MAX / 2000;
-  if (time < earliest) co_return TimedOffset{Code::unsupported_version};
+  if (time < earliest_local) co_return TimedOffset{Code::unsupported_version};
   const auto topic = co_await log_.open();
   if (!topic) co_return TimedOffset{read_error_code(topic.error())};
   std::optional<WallTime> committed;
@@ -22,8 +20,8 @@ Async<TimedOffset> TimeIndex::find(std::int64_t time, std::int64_t start) {
   const auto bounds = co_await log_.peer().bounds(*topic, committed);
   if (!bounds) co_return TimedOffset{Code::not_leader_or_follower};
   const std::uint64_t lowest =
-      std::clamp<std::uint64_t>(static_cast<std::uint64_t>(start) + 1,
-                                is_compacted(topic->contract()) ? 1 : bounds->first, bounds->last + 1);
+      std::min(static_cast<std::uint64_t>(std::max(start, first_offset(*topic, *bounds))), bounds->last) + 1;
+  if (time == highest) co_return co_await find_highest(*topic, lowest, bounds->last);
   if (time < 0)
     co_return TimedOffset{Code::none, static_cast<std::int64_t>(time == latest ? bounds->last : lowest - 1)};
 
@@ -39,6 +37,17 @@ Async<TimedOffset> TimeIndex::find(std::int64_t time, std::int64_t start) {
   };
   if (scanned) scanned = co_await scan_log(log_.peer(), *topic, next, bounds->last, visit);
   co_return scanned ? found : TimedOffset{Code::not_leader_or_follower};
+}
+
+Async<TimedOffset> TimeIndex::find_highest(const Topic& topic, std::uint64_t first, std::uint64_t last) {
+  TimedOffset found;
+  const auto visit = [&](const LogPage& page) {
+    for (const Event& event : page.events)
+      if (time_of(event) > found.time) found = {Code::none, offset_of(event), time_of(event)};
+    return true;
+  };
+  const auto scanned = co_await scan_log(log_.peer(), topic, first, last, visit);
+  co_return scanned ? found : TimedOffset{Code::request_timed_out};
 }
 
 // The topic may have been created anew, or recovered with other events under the same numbers.

@@ -8,14 +8,9 @@
 
 namespace boato::gateway::kafka {
 
-struct TimedOffset {
-  Code code = Code::none;
-  std::int64_t offset = -1, time = -1;
-};
-
 class TimeIndex {
  public:
-  static constexpr std::int64_t latest = -1, earliest = -2;
+  static constexpr std::int64_t latest = -1, earliest = -2, highest = -3, earliest_local = -4;
 
   explicit TimeIndex(PartitionLog& log) : log_{log} {}
 
@@ -29,6 +24,7 @@ class TimeIndex {
     std::int64_t time_max = 0;
   };
 
+  Async<TimedOffset> find_highest(const Topic& topic, std::uint64_t first, std::uint64_t last);
   Async<Result<void>> forget_if_outdated(const Topic& topic);
   [[nodiscard]] std::uint64_t skip_earlier(std::uint64_t number, std::int64_t time) const;
   void add(std::uint64_t first, std::span<const Event> events);

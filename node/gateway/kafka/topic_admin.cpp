@@ -4,7 +4,7 @@
 namespace boato::gateway::kafka {
 namespace {
 
-constexpr std::int16_t replicas_max = 9;
+constexpr std::int16_t replicas_max = 9, replicas_placed_max = 7;
 constexpr auto claim_within = std::chrono::seconds{20};
 constexpr auto claim_retry = std::chrono::milliseconds{10};
 
@@ -64,34 +64,61 @@ void TopicAdmin::release_leftovers() {
   });
 }
 
+Async<Result<void>> TopicAdmin::confirm_claim(const std::string& topic) {
+  const auto refreshed = co_await table_.await_refresh();
+  if (!refreshed) co_return Error{Errc::timeout, refreshed.error().detail};
+  const TableEntry* entry = table_.find("c/" + topic);
+  if (entry && entry->value == to_text(context_.peer.id())) co_return {};
+  co_return Error{Errc::timeout, "another node has changed this topic meanwhile"};
+}
+
+Async<Result<void>> TopicAdmin::erase_entries(const std::string& topic) {
+  for (;;) {
+    auto erased = co_await confirm_claim(topic);
+    if (erased) erased = co_await ids_.forget(topic);
+    if (erased || erased.error().code != Errc::expect_failed) co_return erased;
+  }
+}
+
 Async<Refusal> TopicAdmin::check_absent(const std::string& topic) {
   const auto existing = co_await find_layout(context_.calls, topic);
   if (existing) co_return Refusal{Code::topic_already_exists, "the topic already exists"};
   co_return existing.error().code == Errc::no_such ? Refusal{} : topic_refusal(existing.error());
 }
 
-Async<Refusal> TopicAdmin::create(NewTopic topic, bool validate_only) {
+Async<TopicOutcome> TopicAdmin::create(NewTopic topic, bool validate_only) {
+  const std::string name{topic.name};
   if (topic.partitions == -1)
     topic.partitions = static_cast<std::int32_t>(context_.settings.number("kafka.partitions"));
-  if (const Refusal invalid = check_partitions(topic); invalid.code != Code::none) co_return invalid;
-  if (topic.replicas == 0 || topic.replicas < -1 || topic.replicas > replicas_max)
-    co_return Refusal{Code::invalid_replication_factor, "a topic has 1 to 9 replicas"};
+  if (topic.replicas == -1) topic.replicas = static_cast<std::int16_t>(Contract{}.replicas);
   Configs configs;
-  if (const Refusal invalid = change_configs(configs, topic.configs); invalid.code != Code::none)
-    co_return invalid;
-  TopicLayout layout{topic.partitions, topic.partitions > 1, settings_.contract_for(configs)};
-  if (topic.replicas > 0) layout.contract.replicas = static_cast<std::uint32_t>(topic.replicas);
-  const std::string name{topic.name};
-  if (validate_only) co_return co_await check_absent(name);
-  co_return co_await exclusively(name, create_claimed(name, layout, configs));
+  Refusal refusal = check_partitions(topic);
+  if (refusal.code == Code::none && (topic.replicas < 1 || topic.replicas > replicas_max))
+    refusal = {Code::invalid_replication_factor, "the replication factor is 1 to 9"};
+  if (refusal.code == Code::none) refusal = change_configs(configs, topic.configs);
+  if (refusal.code != Code::none) co_return TopicOutcome{name, refusal};
+  TopicLayout layout{topic.partitions, topic.partitions > 1, settings_.contract_for(configs, false)};
+  // A replica set has an odd size, and the overlay would round down.
+  const auto replicas = std::min(static_cast<std::int16_t>(topic.replicas | 1), replicas_placed_max);
+  layout.contract.replicas = static_cast<std::uint32_t>(replicas);
+  auto work = validate_only ? check_absent(name) : exclusively(name, create_claimed(name, layout, configs));
+  refusal = co_await work;
+  if (refusal.code != Code::none) co_return TopicOutcome{name, refusal};
+  if (replicas != topic.replicas)
+    context_.log("warn", "kafka.difference",
+                 name + " gets " + std::to_string(replicas) + " replicas: a topic has 1, 3, 5 or 7");
+  co_return TopicOutcome{
+      name, {}, ids_.id_of(name), topic.partitions, replicas, config_entries(configs, settings_.defaults())};
 }
 
 Async<Refusal> TopicAdmin::create_claimed(std::string topic, TopicLayout layout, Configs configs) {
   const Refusal present = co_await check_absent(topic);
   if (present.code != Code::none) co_return present;
-  auto made = co_await settings_.forget(topic);
+  auto made = co_await erase_entries(topic);
+  if (made) made = co_await ids_.begin_creation(topic);
   if (made) made = co_await settings_.store(topic, configs, layout.contract);
   if (made) made = co_await create_partitions(context_.calls, topic, layout, 0);
+  if (made) made = co_await ids_.end_creation(topic, layout);
   if (made) co_return Refusal{};
   const bool exists = made.error().code == Errc::conflict;
   co_return topic_refusal(made.error(), exists ? Code::topic_already_exists : Code::request_timed_out);
@@ -117,23 +144,86 @@ Async<Refusal> TopicAdmin::extend_claimed(std::string topic, std::int32_t partit
       made.error(), made.error().code == Errc::conflict ? Code::invalid_partitions : Code::request_timed_out);
 }
 
-Async<Refusal> TopicAdmin::remove(std::string_view topic) {
-  if (!is_legal_topic(topic) || topic == offsets_topic) co_return Refusal{Code::invalid_topic};
-  const std::string name{topic};
-  co_return co_await exclusively(name, remove_claimed(name));
+Async<Refusal> TopicAdmin::alter(ConfigResource topic, bool incremental, bool validate_only) {
+  const std::string name{topic.name};
+  co_return co_await exclusively(name, alter_claimed(topic, incremental, validate_only));
 }
 
-// A repeated request also erases what an interrupted one has left in the table.
-Async<Refusal> TopicAdmin::remove_claimed(std::string topic) {
-  const auto deleted = co_await delete_topic(context_.calls, topic);
-  if (!deleted && deleted.error().code != Errc::no_such)
-    co_return topic_refusal(deleted.error(), deleted.error().code == Errc::conflict
-                                                 ? Code::invalid_request
-                                                 : Code::request_timed_out);
-  auto erased = co_await settings_.forget(topic);
-  if (erased) erased = co_await groups_.forget_topic(topic);
+Async<Refusal> TopicAdmin::alter_claimed(ConfigResource resource, bool incremental, bool validate_only) {
+  const std::string topic{resource.name}, policy = "cleanup.policy";
+  const auto layout = co_await ids_.find(topic);
+  if (!layout) co_return topic_refusal(layout.error());
+  const Contract& present = layout->contract;
+  Configs configs = settings_.of(topic, present);
+  if (!incremental) std::erase_if(configs, [&](const auto& config) { return config.first != policy; });
+  if (const Refusal invalid = change_configs(configs, resource.configs); invalid.code != Code::none)
+    co_return invalid;
+  configs.emplace(policy, "delete");
+  const Contract wanted = settings_.contract_for(configs, is_compacted(present));
+  if (is_compacted(wanted) && !is_compacted(present) &&
+      (present.durability != Durability::disk || present.hold != Hold::none))
+    co_return Refusal{Code::invalid_config,
+                      "cleanup.policy: only a topic on disk without a hold can become compacted"};
+  if (validate_only) co_return Refusal{};
+  if (!incremental && configs.at(policy) != "delete" &&
+      std::ranges::count(resource.configs, policy, &ConfigChange::name) == 0)
+    context_.log("warn", "kafka.difference",
+                 topic + " keeps its cleanup.policy, which AlterConfigs has omitted");
+  Result<void> done;
+  for (std::int32_t index = layout->partitions; done && index-- > 0;) {
+    done = co_await confirm_claim(topic);
+    if (done) done = co_await apply_contract(layout->log_name(topic, index), wanted);
+  }
+  if (done) done = co_await settings_.store(topic, configs, wanted);
+  if (!done && done.error().code == Errc::conflict)
+    co_return Refusal{Code::invalid_config, policy + ": " + done.error().detail};
+  co_return done ? Refusal{} : topic_refusal(done.error());
+}
+
+Async<Result<void>> TopicAdmin::apply_contract(std::string log, Contract wanted) {
+  std::vector<std::string> names{log};
+  const auto known = co_await context_.calls.describe(std::move(names));
+  if (known.empty()) co_return Error{Errc::timeout, "this node has not heard of " + log + " yet"};
+  const Contract& present = known.front().contract;
+  if (is_compacted(wanted) || is_compacted(present)) {
+    CompactionPolicy policy = compaction_policy(wanted);
+    policy.keeps_outdated = policy.keeps_outdated || !is_compacted(wanted);
+    policy.since = compaction_policy(present).since;
+    if (is_compacted(present) && policy == compaction_policy(present)) co_return {};
+    const Semaphore::Permit permit = co_await policy_changes_.acquire();
+    co_return co_await context_.loop.work([&] { return set_compaction(context_.peer, log, policy); });
+  }
+  if (wanted.retain_for == present.retain_for && wanted.retain_bytes == present.retain_bytes) co_return {};
+  if (present.hold == Hold::checkpoint)
+    context_.log("warn", "kafka.difference",
+                 "the retention of " + log + " has no effect: only its checkpoints delete records");
+  const ContractChange change{wanted.retain_for, wanted.retain_bytes};
+  const auto updated = co_await context_.calls.update_topic(log, change);
+  if (!updated) co_return updated.error();
+  co_return {};
+}
+
+Async<Refusal> TopicAdmin::remove(std::string topic, std::string id) {
+  if (!is_legal_topic(topic) || topic == offsets_topic) co_return Refusal{Code::invalid_topic};
+  co_return co_await exclusively(topic, remove_claimed(topic, id));
+}
+
+// Partition 0 goes last, and then the table's entries. A repeated request thus finishes an interrupted one.
+Async<Refusal> TopicAdmin::remove_claimed(std::string topic, std::string id) {
+  const auto layout = co_await ids_.find(topic);
+  if (!layout && layout.error().code != Errc::no_such) co_return topic_refusal(layout.error());
+  if (!id.empty() && id != ids_.id_of(topic)) co_return Refusal{Code::unknown_topic_id};
+  for (std::int32_t index = layout ? layout->partitions : 0; index-- > 0;) {
+    auto removed = co_await confirm_claim(topic);
+    if (removed) removed = co_await context_.calls.remove_topic(layout->log_name(topic, index));
+    if (!removed && removed.error().code != Errc::no_such)
+      co_return topic_refusal(removed.error(), removed.error().code == Errc::conflict
+                                                   ? Code::invalid_request
+                                                   : Code::request_timed_out);
+  }
+  const auto erased = co_await erase_entries(topic);
   if (!erased) co_return Refusal{Code::request_timed_out, erased.error().detail};
-  co_return deleted ? Refusal{} : topic_refusal(deleted.error());
+  co_return layout ? Refusal{} : topic_refusal(layout.error());
 }
 
 }  // namespace boato::gateway::kafka

@@ -1,75 +1,57 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/topic_api.hpp"
 
-#include <boato/compaction.hpp>
-
-#include "node/gateway/kafka/log_reads.hpp"
-
 namespace boato::gateway::kafka {
 namespace {
 
-// `own` are the values that differ from the defaults, or were set.
-void write_configs(const Call& call, const ConfigResource& resource, const Configs& own,
-                   const Configs& defaults, Writer& out) {
-  constexpr std::int8_t source_topic = 1, source_default = 5;
-  Configs shown = own;
-  shown.insert(defaults.begin(), defaults.end());
-  std::erase_if(shown, [&](const auto& config) {
-    return !resource.configs.empty() &&
-           std::ranges::count(resource.configs, config.first, &ConfigChange::name) == 0;
-  });
-  out.count(shown.size());
-  for (const auto& [name, value] : shown) {
-    const bool is_default = !own.contains(name);
-    out.string(name).string(value).int8(resource.type == ConfigResource::broker ? 1 : 0);  // read-only
-    if (call.since(1))
-      out.int8(is_default ? source_default : source_topic);
-    else
-      out.int8(is_default ? 1 : 0);
-    out.int8(0);                      // not sensitive
-    if (call.since(1)) out.count(0);  // synonyms
-  }
+Refusal check_config_resource(const ConfigResource& resource, bool allowed) {
+  if (resource.type != ConfigResource::topic)
+    return {Code::invalid_request, "only topics have settings; a node's are in its configuration file"};
+  if (!allowed) return {Code::topic_authorization_failed};
+  return {is_legal_topic(resource.name) ? Code::none : Code::invalid_topic};
 }
 
 }  // namespace
 
 Async<std::string> TopicApi::create_topics(const Call& call, const CreateTopicsRequest& request) {
-  const bool extends = call.header.api == Api::create_partitions;
-  Writer out;
-  out.throttle(extends || call.since(2)).count(request.topics.size());
+  std::vector<TopicOutcome> outcomes;
+  for (const NewTopic& topic : request.topics) {
+    TopicOutcome outcome{std::string{topic.name}, {Code::topic_authorization_failed}};
+    if (call.client->user().may_write(topic.name))
+      outcome = co_await admin_.create(topic, request.validate_only);
+    outcomes.push_back(std::move(outcome));
+  }
+  co_return create_topics_response(call.header, outcomes);
+}
+
+Async<std::string> TopicApi::add_partitions(const Call& call, const CreateTopicsRequest& request) {
+  std::vector<TopicOutcome> outcomes;
   for (const NewTopic& topic : request.topics) {
     Refusal result{Code::topic_authorization_failed};
-    auto work =
-        extends ? admin_.extend(topic, request.validate_only) : admin_.create(topic, request.validate_only);
-    if (call.client->user().may_write(topic.name)) result = co_await work;
-    out.string(topic.name).code(result.code);
-    if (extends || call.since(1)) out.string_or_null(result.detail);
+    if (call.client->user().may_write(topic.name))
+      result = co_await admin_.extend(topic, request.validate_only);
+    outcomes.push_back({std::string{topic.name}, result});
   }
-  co_return out.take();
+  co_return create_partitions_response(call.header, outcomes);
 }
 
-Async<std::string> TopicApi::delete_topics(const Call& call, const NamesRequest& request) {
-  Writer out;
-  out.throttle(call.since(1)).count(request.names.size());
-  for (const std::string_view name : request.names) {
-    Refusal result{Code::topic_authorization_failed};
-    if (call.client->user().may_write(name)) result = co_await admin_.remove(name);
-    out.string(name).code(result.code);
-  }
-  co_return out.take();
-}
-
-Async<Result<TopicLayout, Refusal>> TopicApi::find_resource(const ConfigResource& resource, bool allowed) {
-  if (resource.type != ConfigResource::topic)
-    co_return Refusal{Code::invalid_request,
-                      "only topics have settings; a node's are in its configuration file"};
-  if (!allowed) co_return Refusal{Code::topic_authorization_failed};
-  if (!is_legal_topic(resource.name)) co_return Refusal{Code::invalid_topic};
+Async<std::string> TopicApi::delete_topics(const Call& call, const DeleteTopicsRequest& request) {
   const auto refreshed = co_await table_.await_refresh();
-  if (!refreshed) co_return Refusal{Code::request_timed_out, refreshed.error().detail};
-  auto layout = co_await find_layout(context_.calls, std::string{resource.name});
-  if (!layout) co_return topic_refusal(layout.error());
-  co_return std::move(*layout);
+  std::vector<TopicOutcome> outcomes;
+  for (const TopicReference& topic : request.topics) {
+    const std::string id{topic.id}, name = id.empty() ? std::string{topic.name} : ids_.name_of(id);
+    TopicOutcome outcome{std::string{topic.name}, {Code::topic_authorization_failed}, id};
+    if (!id.empty() && !topic.name.empty()) {
+      outcome.refusal = {Code::invalid_request, "give the topic's name or its ID, not both"};
+    } else if (!id.empty() && name.empty()) {
+      outcome.refusal = {refreshed ? Code::unknown_topic_id : Code::request_timed_out};
+    } else if (call.client->user().may_write(name)) {
+      outcome = {name, {}, ids_.id_of(name)};
+      outcome.refusal = co_await admin_.remove(name, id);
+    }
+    outcomes.push_back(std::move(outcome));
+  }
+  co_return delete_topics_response(call.header, outcomes);
 }
 
 Configs TopicApi::broker_configs() const {
@@ -82,86 +64,58 @@ Configs TopicApi::broker_configs() const {
           {"num.partitions", std::to_string(context_.settings.number("kafka.partitions"))}};
 }
 
-Async<std::string> TopicApi::describe_configs(const Call& call, const ConfigsRequest& request) {
-  Writer out;
-  out.throttle(true).count(request.resources.size());
-  for (const ConfigResource& resource : request.resources) {
-    const User& user = call.client->user();
-    const auto layout =
-        co_await find_resource(resource, user.may_read(resource.name) || user.may_write(resource.name));
-    const bool is_broker = resource.type == ConfigResource::broker;
-    const Refusal refusal = layout || is_broker ? Refusal{} : layout.error();
-    out.code(refusal.code).string_or_null(refusal.detail).int8(resource.type).string(resource.name);
-    if (layout)
-      write_configs(call, resource, settings_.of(resource.name, layout->contract), settings_.defaults(), out);
-    else
-      write_configs(call, resource, {}, is_broker ? broker_configs() : Configs{}, out);
-  }
-  co_return out.take();
+Async<ResourceOutcome> TopicApi::describe(const ConfigResource& resource, bool allowed) {
+  if (resource.type == ConfigResource::broker)
+    co_return ResourceOutcome{resource.type, resource.name, {}, config_entries({}, broker_configs())};
+  ResourceOutcome outcome{resource.type, resource.name, check_config_resource(resource, allowed)};
+  if (outcome.refusal.code != Code::none) co_return outcome;
+  const auto refreshed = co_await table_.await_refresh();
+  if (!refreshed)
+    co_return ResourceOutcome{
+        resource.type, resource.name, {Code::request_timed_out, refreshed.error().detail}};
+  const auto layout = co_await ids_.find(std::string{resource.name});
+  if (layout)
+    outcome.configs = config_entries(settings_.of(resource.name, layout->contract), settings_.defaults());
+  else
+    outcome.refusal = topic_refusal(layout.error());
+  co_return outcome;
 }
 
-Async<Refusal> TopicApi::alter(const ConfigResource& resource, TopicLayout layout, bool incremental,
-                               bool validate_only) {
-  const std::string topic{resource.name};
-  const Contract& present = layout.contract;
-  Configs configs = settings_.of(topic, present);
-  if (!incremental)
-    std::erase_if(configs, [](const auto& config) { return config.first != "cleanup.policy"; });
-  if (const Refusal invalid = change_configs(configs, resource.configs); invalid.code != Code::none)
-    co_return invalid;
-  const Contract wanted = settings_.contract_for(configs);
-  if (is_compacted(wanted) != is_compacted(present))
-    co_return Refusal{Code::invalid_config, "cleanup.policy cannot change between delete and compact"};
-  if (validate_only) co_return Refusal{};
-  const ContractChange change{wanted.retain_for, wanted.retain_bytes};
-  for (std::int32_t index = layout.partitions; index-- > 0;) {
-    if (wanted.retain_for == present.retain_for && wanted.retain_bytes == present.retain_bytes) break;
-    const auto updated = co_await context_.calls.update_topic(layout.log_name(topic, index), change);
-    if (!updated) co_return topic_refusal(updated.error());
+Async<std::string> TopicApi::describe_configs(const Call& call, const ConfigsRequest& request) {
+  std::vector<ResourceOutcome> outcomes;
+  for (const ConfigResource& resource : request.resources) {
+    const User& user = call.client->user();
+    ResourceOutcome outcome =
+        co_await describe(resource, user.may_read(resource.name) || user.may_write(resource.name));
+    std::erase_if(outcome.configs, [&](const ConfigEntry& config) {
+      return !resource.configs.empty() &&
+             std::ranges::count(resource.configs, config.name, &ConfigChange::name) == 0;
+    });
+    outcomes.push_back(std::move(outcome));
   }
-  const auto stored = co_await settings_.store(topic, configs, present);
-  co_return stored ? Refusal{} : Refusal{Code::request_timed_out, stored.error().detail};
+  co_return describe_configs_response(call.header, outcomes, request.with_synonyms);
 }
 
 Async<std::string> TopicApi::alter_configs(const Call& call, const ConfigsRequest& request) {
   const bool incremental = call.header.api == Api::incremental_alter_configs;
-  Writer out;
-  out.throttle(true).count(request.resources.size());
+  std::vector<ResourceOutcome> outcomes;
   for (const ConfigResource& resource : request.resources) {
-    const auto layout = co_await find_resource(resource, call.client->user().may_write(resource.name));
-    Refusal result = layout ? Refusal{} : layout.error();
-    if (layout) result = co_await alter(resource, *layout, incremental, request.validate_only);
-    out.code(result.code).string_or_null(result.detail).int8(resource.type).string(resource.name);
+    Refusal result = check_config_resource(resource, call.client->user().may_write(resource.name));
+    if (result.code == Code::none)
+      result = co_await admin_.alter(resource, incremental, request.validate_only);
+    outcomes.push_back({resource.type, resource.name, result});
   }
-  co_return out.take();
-}
-
-Async<Code> TopicApi::delete_before(const DeleteRecordsRequest::Part& part) {
-  if (!is_legal_topic(part.topic) || part.index < 0) co_return Code::unknown_topic_or_partition;
-  PartitionLog log{context_.calls, part.topic, part.index};
-  const auto topic = co_await log.open();
-  if (!topic) co_return read_error_code(topic.error());
-  if (is_compacted(topic->contract())) co_return Code::policy_violation;
-  const auto bounds = co_await context_.calls.bounds(*topic, std::nullopt);
-  if (!bounds) co_return Code::request_timed_out;
-  const auto end = static_cast<std::int64_t>(bounds->last);
-  if (part.offset < -1 || part.offset > end) co_return Code::offset_out_of_range;
-  const auto raised = co_await settings_.raise_start(part, part.offset == -1 ? end : part.offset);
-  co_return raised ? Code::none : Code::request_timed_out;
+  co_return alter_configs_response(call.header, outcomes);
 }
 
 Async<std::string> TopicApi::delete_records(const Call& call, const DeleteRecordsRequest& request) {
-  std::vector<Code> codes;
+  std::vector<TimedOffset> starts;
   for (const DeleteRecordsRequest::Part& part : request.parts) {
-    Code code = Code::topic_authorization_failed;
-    if (call.client->user().may_write(part.topic)) code = co_await delete_before(part);
-    codes.push_back(code);
+    TimedOffset start{Code::topic_authorization_failed};
+    if (call.client->user().may_write(part.topic)) start = co_await cleaner_.delete_records(part);
+    starts.push_back(start);
   }
-  Writer out;
-  out.throttle(true).by_topic(request.parts, [&](std::size_t i) {
-    out.int64(codes[i] == Code::none ? settings_.start(request.parts[i]) : -1).code(codes[i]);
-  });
-  co_return out.take();
+  co_return delete_records_response(call.header, request, starts);
 }
 
 }  // namespace boato::gateway::kafka

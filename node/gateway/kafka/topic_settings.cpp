@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/kafka/topic_settings.hpp"
 
-#include <boato/compaction.hpp>
+#include <boato/compaction_policy.hpp>
 
 #include "node/util/units.hpp"
 
@@ -45,9 +45,10 @@ std::string_view config_fault(const ConfigChange& change) {
   const std::string_view value = change.value;
   if (known == kafka_defaults().end()) return "there is no such setting";
   if (change.operation == ConfigChange::Operation::remove) return {};
-  if (change.operation != ConfigChange::Operation::set) return "a value can only be set or deleted";
+  if (change.operation != ConfigChange::Operation::set) return "the value is not a list";
   if (value.size() > config_bytes_max) return "the value is too long";
-  if (change.name == timestamp_type && value != "CreateTime") return "timestamps are always the producer's";
+  if (change.name == timestamp_type && value != "CreateTime" && value != "LogAppendTime")
+    return "the type is CreateTime or LogAppendTime";
   const auto is_policy = [](const std::string& word) { return word == "delete" || word == "compact"; };
   if (change.name == cleanup_policy && (value.empty() || !std::ranges::all_of(parse_list(value), is_policy)))
     return "the policy is delete or compact";
@@ -55,6 +56,36 @@ std::string_view config_fault(const ConfigChange& change) {
   if ((is_limit && value != "-1") || change.name == message_bytes)
     return parse_count(value) ? "" : "the value must not be negative";
   return parse_integer(known->second) && !parse_integer(value) ? "the value must be a whole number" : "";
+}
+
+// Why the setting does not have Kafka's effect, or nothing. Settings that only tune a broker are not named.
+std::string_view missing_effect(std::string_view name, std::string_view value) {
+  if (name == "max.compaction.lag.ms" && value != no_limit)
+    return "compaction starts when a third of the records are outdated";
+  if (name == "unclean.leader.election.enable" && value != "false")
+    return "a topic without a quorum waits for 'boato topic recover'";
+  if (name == "remote.storage.enable" && value != "false") return "all records stay on the replicas";
+  if (name == "compression.type" && value != "producer" && value != "uncompressed")
+    return "records are stored and fetched without compression";
+  return {};
+}
+
+// Applies an append or a subtract operation.
+std::string changed_list(std::string_view list, const ConfigChange& change) {
+  std::vector<std::string> words = parse_list(list);
+  for (const std::string& word : parse_list(change.value)) {
+    std::erase(words, word);
+    if (change.operation == ConfigChange::Operation::append) words.push_back(word);
+  }
+  std::string joined;
+  for (const std::string& word : words) joined += (joined.empty() ? "" : ",") + word;
+  return joined;
+}
+
+constexpr std::chrono::milliseconds config_time_max = std::chrono::years{100};
+
+Duration config_time(std::uint64_t milliseconds) {
+  return std::chrono::milliseconds{std::min<std::uint64_t>(milliseconds, config_time_max.count())};
 }
 
 // A contract has 0 where Kafka has -1.
@@ -83,7 +114,15 @@ std::string start_key(const PartitionName& partition) {
 }  // namespace
 
 Refusal change_configs(Configs& configs, const std::vector<ConfigChange>& changes) {
-  for (const ConfigChange& change : changes) {
+  for (ConfigChange change : changes) {
+    std::string list;
+    if (const auto known = kafka_defaults().find(change.name);
+        change.operation >= ConfigChange::Operation::append && known != kafka_defaults().end() &&
+        change.value.size() <= config_bytes_max &&
+        (change.name == cleanup_policy || change.name.ends_with(".throttled.replicas"))) {
+      list = changed_list(configs.insert(*known).first->second, change);
+      change = {change.name, list};
+    }
     if (const std::string_view fault = config_fault(change); !fault.empty())
       return {Code::invalid_config, std::string{change.name.substr(0, 255)} + ": " + std::string{fault}};
     if (change.operation == ConfigChange::Operation::remove)
@@ -94,19 +133,42 @@ Refusal change_configs(Configs& configs, const std::vector<ConfigChange>& change
   return {};
 }
 
-TopicSettings::TopicSettings(const Settings& settings, Table& table)
-    : table_{table}, durability_{settings.durability()}, defaults_{kafka_defaults()} {
-  defaults_[std::string{retention_ms}] = milliseconds_text(settings.duration("kafka.retain_for"));
-  defaults_[std::string{message_bytes}] = std::to_string(settings.number("limits.payload_max"));
+std::vector<ConfigEntry> config_entries(const Configs& own, const Configs& defaults) {
+  std::vector<ConfigEntry> entries;
+  for (const auto& [name, value] : defaults) {
+    ConfigEntry& entry = entries.emplace_back(ConfigEntry{name});
+    if (own.contains(name)) entry.values.push_back({own.at(name), ConfigEntry::from_topic});
+    entry.values.push_back({value});
+  }
+  return entries;
 }
 
-Configs TopicSettings::of(std::string_view topic, const Contract& contract) const {
+TopicSettings::TopicSettings(Context& context, Table& table)
+    : table_{table}, durability_{context.settings.durability()}, defaults_{kafka_defaults()} {
+  defaults_[std::string{retention_ms}] = milliseconds_text(context.settings.duration("kafka.retain_for"));
+  defaults_[std::string{message_bytes}] = std::to_string(context.settings.number("limits.payload_max"));
+  table_.watch([&context](const std::string& key, const TableEntry* entry) {
+    if (!entry || !key.starts_with("k/")) return;
+    const std::size_t slash = key.rfind('/');
+    if (const auto reason = missing_effect(key.substr(slash + 1), entry->value); !reason.empty())
+      context.log("warn", "kafka.difference",
+                  key.substr(slash + 1) + " of " + key.substr(2, slash - 2) +
+                      " has no effect: " + std::string{reason});
+  });
+}
+
+Configs TopicSettings::stored(std::string_view topic) const {
   Configs configs;
   const std::string prefix = config_prefix(topic);
   table_.each(prefix, [&](const std::string& key, const TableEntry& entry) {
-    if (const std::string name = key.substr(prefix.size()); !is_in_contract(name, contract))
-      configs[name] = entry.value;
+    configs[key.substr(prefix.size())] = entry.value;
   });
+  return configs;
+}
+
+Configs TopicSettings::of(std::string_view topic, const Contract& contract) const {
+  Configs configs = stored(topic);
+  std::erase_if(configs, [&](const auto& config) { return is_in_contract(config.first, contract); });
   if (is_compacted(contract)) {
     configs.emplace(cleanup_policy, "compact");
     return configs;
@@ -120,17 +182,43 @@ Configs TopicSettings::of(std::string_view topic, const Contract& contract) cons
   return configs;
 }
 
-Contract TopicSettings::contract_for(const Configs& configs) const {
-  constexpr std::uint64_t milliseconds_max = std::uint64_t{100} * 365 * 24 * 3600 * 1000;
-  const auto value = [&](std::string_view name) {
-    return (configs.contains(name) ? configs : defaults_).find(name)->second;
+const std::string& TopicSettings::value_in(const Configs& configs, std::string_view name) const {
+  return (configs.contains(name) ? configs : defaults_).find(name)->second;
+}
+
+RetentionLimits TopicSettings::retention_in(const Configs& configs) const {
+  const Duration age = config_time(limit_from(value_in(configs, retention_ms)));
+  return {age < config_time_max ? age : Duration{0}, limit_from(value_in(configs, retention_bytes))};
+}
+
+Contract TopicSettings::contract_for(const Configs& configs, bool was_compacted) const {
+  const auto time = [&](std::string_view name) {
+    return config_time(parse_count(value_in(configs, name)).value_or(0));
   };
   Contract contract{.order = Order::total, .durability = durability_};
-  if (value(cleanup_policy).find("compact") != std::string::npos) return compacted(contract);
-  const std::uint64_t age = limit_from(value(retention_ms));
-  contract.retain_for = std::chrono::milliseconds{age > milliseconds_max ? 0 : age};
-  contract.retain_bytes = limit_from(value(retention_bytes));
+  const bool compacts = value_in(configs, cleanup_policy).find("compact") != std::string::npos;
+  if (compacts || was_compacted)
+    return compacted(contract, {!compacts, time("min.compaction.lag.ms"), time("delete.retention.ms")});
+  const RetentionLimits limits = retention_in(configs);
+  contract.retain_for = limits.age;
+  contract.retain_bytes = limits.bytes;
   return contract;
+}
+
+std::optional<RetentionLimits> TopicSettings::cleaning_of(std::string_view topic) const {
+  const Configs configs = stored(topic);
+  const auto policy = configs.find(cleanup_policy);
+  if (policy == configs.end() || policy->second.find("delete") == std::string::npos) return std::nullopt;
+  return retention_in(configs);
+}
+
+std::vector<std::string> TopicSettings::cleaned_topics() const {
+  std::vector<std::string> topics;
+  table_.each("k/", [&](const std::string& key, const TableEntry& entry) {
+    if (key.ends_with(cleanup_policy) && entry.value.find("delete") != std::string::npos)
+      topics.push_back(key.substr(2, key.rfind('/') - 2));
+  });
+  return topics;
 }
 
 Async<Result<void>> TopicSettings::store(std::string topic, Configs configs, Contract contract) {
@@ -144,13 +232,6 @@ Async<Result<void>> TopicSettings::store(std::string topic, Configs configs, Con
   co_return co_await write(std::move(changes));
 }
 
-Async<Result<void>> TopicSettings::forget(std::string topic) {
-  std::vector<TableChange> changes;
-  for (const std::string& prefix : {config_prefix(topic), "s/" + topic + '/'})
-    table_.each(prefix, [&](const std::string& key, const TableEntry&) { changes.push_back({key}); });
-  co_return co_await write(std::move(changes));
-}
-
 Async<Result<void>> TopicSettings::write(std::vector<TableChange> changes) {
   if (changes.empty()) co_return {};
   const auto written = co_await table_.await_write(std::move(changes), Table::Visible::everywhere);
@@ -158,9 +239,19 @@ Async<Result<void>> TopicSettings::write(std::vector<TableChange> changes) {
   co_return {};
 }
 
-std::size_t TopicSettings::batch_bytes_max(std::string_view topic) const {
-  const TableEntry* entry = table_.find(config_prefix(topic) + std::string{message_bytes});
-  return entry ? parse_count(entry->value).value_or(SIZE_MAX) : SIZE_MAX;
+AppendRules TopicSettings::append_rules(std::string_view topic) const {
+  const Configs configs = stored(topic);
+  const auto number = [&](std::string_view name, std::int64_t otherwise) {
+    const auto config = configs.find(name);
+    return config == configs.end()
+               ? otherwise
+               : std::max<std::int64_t>(parse_integer(config->second).value_or(otherwise), 0);
+  };
+  const std::int64_t difference = number("message.timestamp.difference.max.ms", INT64_MAX);
+  return {number(message_bytes, INT64_MAX), number("min.insync.replicas", 1),
+          number("message.timestamp.before.max.ms", difference),
+          number("message.timestamp.after.max.ms", difference),
+          value_in(configs, timestamp_type) == "LogAppendTime"};
 }
 
 std::int64_t TopicSettings::start(const PartitionName& partition) const {

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "node/gateway/common/table.hpp"
-#include "node/gateway/kafka/requests.hpp"
+#include "node/gateway/kafka/responses.hpp"
 
 namespace boato::gateway::kafka {
 
@@ -15,26 +15,48 @@ using Configs = std::map<std::string, std::string, std::less<>>;
 // Errors: invalid_config.
 [[nodiscard]] Refusal change_configs(Configs& configs, const std::vector<ConfigChange>& changes);
 
+// Each of the defaults, with the topic's own value in front.
+[[nodiscard]] std::vector<ConfigEntry> config_entries(const Configs& own, const Configs& defaults);
+
+// What a topic demands of a produced batch.
+struct AppendRules {
+  std::int64_t bytes_max = INT64_MAX, replicas_min = 1;
+  std::int64_t before_ms_max = INT64_MAX, after_ms_max = INT64_MAX;  // of a timestamp, from the node's time
+  bool stamps_time = false;
+};
+
+// 0 is no limit.
+struct RetentionLimits {
+  Duration age{};
+  std::uint64_t bytes = 0;
+  bool operator==(const RetentionLimits&) const = default;
+};
+
 class TopicSettings {
  public:
-  TopicSettings(const Settings& settings, Table& table);
+  TopicSettings(Context& context, Table& table);
 
   // Every known setting.
   [[nodiscard]] const Configs& defaults() const { return defaults_; }
   [[nodiscard]] Configs of(std::string_view topic, const Contract& contract) const;
-  // For a new topic. The configs have passed change_configs().
-  [[nodiscard]] Contract contract_for(const Configs& configs) const;
+  // The configs have passed change_configs(). A topic that was compacted once keeps that kind of contract.
+  [[nodiscard]] Contract contract_for(const Configs& configs, bool was_compacted) const;
+  // The compacted topics whose policy includes delete. Their contracts have no retention.
+  [[nodiscard]] std::vector<std::string> cleaned_topics() const;
+  // Empty unless it is one of them.
+  [[nodiscard]] std::optional<RetentionLimits> cleaning_of(std::string_view topic) const;
   // Stores the settings that the contract does not have.
   Async<Result<void>> store(std::string topic, Configs configs, Contract contract);
-  // Erases everything about the topic.
-  Async<Result<void>> forget(std::string topic);
 
-  [[nodiscard]] std::size_t batch_bytes_max(std::string_view topic) const;
+  [[nodiscard]] AppendRules append_rules(std::string_view topic) const;
   [[nodiscard]] std::int64_t start(const PartitionName& partition) const;
   // It never lowers the start. Errors: those of Table::write.
   Async<Result<void>> raise_start(const PartitionName& partition, std::int64_t offset);
 
  private:
+  [[nodiscard]] const std::string& value_in(const Configs& configs, std::string_view name) const;
+  [[nodiscard]] RetentionLimits retention_in(const Configs& configs) const;
+  [[nodiscard]] Configs stored(std::string_view topic) const;
   Async<Result<void>> write(std::vector<TableChange> changes);
 
   Table& table_;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The primitive types and the error codes of the Kafka protocol.
+// The primitive types and the error codes of the Kafka protocol. The flexible versions of a message differ
+// from the others in their lengths and tagged fields. Only Reader and Writer know that difference.
 #pragma once
 
 #include "node/gateway/common/fields.hpp"
@@ -38,6 +39,7 @@ enum class Code : std::int16_t {
   invalid_commit_offset_size = 28,
   topic_authorization_failed = 29,
   group_authorization_failed = 30,
+  invalid_timestamp = 32,
   unsupported_sasl_mechanism = 33,
   illegal_sasl_state = 34,
   unsupported_version = 35,
@@ -62,6 +64,7 @@ enum class Code : std::int16_t {
   group_max_size_reached = 81,
   fenced_instance_id = 82,
   invalid_record = 87,
+  unknown_topic_id = 100,
 };
 
 struct Refusal {
@@ -73,6 +76,8 @@ inline constexpr std::int32_t operations_omitted = INT32_MIN;  // in place of a 
 
 using Nullable = std::optional<std::string_view>;
 
+inline constexpr std::size_t uuid_bytes = 16;
+
 // After a failed read, all reads return zero or nothing, and ok() is false.
 class Reader : public FieldReader {
  public:
@@ -80,87 +85,122 @@ class Reader : public FieldReader {
 
   using BasicReader::BasicReader;
 
+  void set_flexible(bool flexible) { flexible_ = flexible; }
+
+  bool flag() { return int8() != 0; }
   std::int8_t int8() { return be<std::int8_t>(); }
   std::int16_t int16() { return be<std::int16_t>(); }
   std::int32_t int32() { return be<std::int32_t>(); }
   std::int64_t int64() { return be<std::int64_t>(); }
   std::int64_t signed_varint() {
-    std::uint64_t zigzag = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-      const auto byte = be<std::uint8_t>();
-      zigzag |= std::uint64_t{byte & 0x7fU} << shift;
-      if (byte < 0x80) return static_cast<std::int64_t>((zigzag >> 1) ^ (0 - (zigzag & 1)));
-    }
-    fail();
-    return 0;
+    const std::uint64_t zigzag = unsigned_varint();
+    return static_cast<std::int64_t>((zigzag >> 1) ^ (0 - (zigzag & 1)));
   }
   Nullable sized(std::int64_t size) {
     if (size < -1) fail();
     return size < 0 ? Nullable{} : bytes(static_cast<std::size_t>(size));
   }
-  // These two read null as empty.
-  std::string_view string() { return sized(int16()).value_or(""); }
-  std::string_view blob() { return sized(int32()).value_or(""); }
+  Nullable nullable_string() { return sized(length<std::int16_t>()); }
+  // These three read null as empty.
+  std::string_view string() { return nullable_string().value_or(""); }
+  std::string_view blob() { return sized(length<std::int32_t>()).value_or(""); }
+  std::string_view uuid() {
+    const std::string_view id = bytes(uuid_bytes);
+    return id.find_first_not_of('\0') == std::string_view::npos ? std::string_view{} : id;
+  }
 
-  // Calls `element` for each element. False: the array is null.
+  // Calls `element` for each number or string of an array. False: the array is null.
   template <class F>
   bool array(const F& element) {
-    const std::int32_t count = int32();
+    const std::int64_t count = length<std::int32_t>();
     if (count > 0) elements_ += static_cast<std::size_t>(count);
     if (count < -1 || elements_ > elements_max) fail();
-    for (std::int32_t i = 0; i < count && ok(); ++i) element();
+    for (std::int64_t i = 0; i < count && ok(); ++i) element();
     return count >= 0;
+  }
+  // The same for an array of structures.
+  template <class F>
+  bool structs(const F& fields) {
+    return array([&] {
+      fields();
+      end_struct();
+    });
+  }
+  // Skips the tagged fields.
+  void end_struct() {
+    for (std::uint64_t left = flexible_ ? unsigned_varint() : 0; left > 0 && ok(); --left) {
+      unsigned_varint();
+      bytes(unsigned_varint());
+    }
   }
 
  private:
+  // Unlike varint(), it accepts a number that is longer than necessary.
+  std::uint64_t unsigned_varint() {
+    std::uint64_t value = 0;
+    for (unsigned shift = 0; shift < 64; shift += 7) {
+      const auto byte = be<std::uint8_t>();
+      value |= std::uint64_t{byte & 0x7fU} << shift;
+      if (byte < 0x80) return value;
+    }
+    fail();
+    return 0;
+  }
+  // -1 stands for null.
+  template <class Fixed>
+  std::int64_t length() {
+    return flexible_ ? static_cast<std::int64_t>(unsigned_varint() - 1) : be<Fixed>();
+  }
+
+  bool flexible_ = false;
   std::size_t elements_ = 0;
 };
 
 class Writer {
  public:
+  explicit Writer(bool flexible = false) : flexible_{flexible} {}
+
+  Writer& flag(bool value) { return int8(value ? 1 : 0); }
   Writer& int8(std::int8_t value) { return put(value); }
   Writer& int16(std::int16_t value) { return put(value); }
   Writer& int32(std::int32_t value) { return put(value); }
   Writer& int64(std::int64_t value) { return put(value); }
   Writer& code(Code value) { return put(static_cast<std::int16_t>(value)); }
-  Writer& count(std::size_t value) { return put(static_cast<std::int32_t>(value)); }
+  Writer& count(std::size_t value) { return length<std::int32_t>(static_cast<std::int64_t>(value)); }
   Writer& raw(std::string_view value) {
     out_ += value;
     return *this;
   }
   Writer& string(std::string_view value) {
     value = value.substr(0, INT16_MAX);
-    return put(static_cast<std::int16_t>(value.size())).raw(value);
+    return length<std::int16_t>(std::ssize(value)).raw(value);
   }
-  Writer& string_or_null(std::string_view value) { return value.empty() ? int16(-1) : string(value); }
+  Writer& string_or_null(std::string_view value) {
+    return value.empty() ? length<std::int16_t>(-1) : string(value);
+  }
   Writer& blob(std::string_view value) { return count(value.size()).raw(value); }
-  // These two are for the versions with tagged fields.
-  Writer& compact_count(std::size_t value) {
-    for (++value; value >= 0x80; value >>= 7) put(static_cast<std::uint8_t>(value | 0x80));
-    return put(static_cast<std::uint8_t>(value));
-  }
-  Writer& compact_string(std::string_view value) { return compact_count(value.size()).raw(value); }
+  Writer& uuid(std::string_view value) { return value.empty() ? int64(0).int64(0) : raw(value); }
   // The field throttle_time_ms, if this version has it.
   Writer& throttle(bool present) { return present ? int32(0) : *this; }
-
-  // Writes an array of topics, each with an array of partitions. `fields` writes what follows a partition's
-  // index, and gets its position in `parts`.
-  template <class Part, class F>
-  Writer& by_topic(const std::vector<Part>& parts, const F& fields) {
-    std::vector<std::size_t> ends;
-    for (std::size_t i = 1; i <= parts.size(); ++i)
-      if (i == parts.size() || parts[i].topic != parts[i - 1].topic) ends.push_back(i);
-    count(ends.size());
-    std::size_t at = 0;
-    for (const std::size_t end : ends) {
-      string(parts[at].topic).count(end - at);
-      for (; at < end; ++at) {
-        int32(parts[at].index);
-        fields(at);
-      }
+  Writer& numbers(const std::vector<std::int32_t>& values) {
+    count(values.size());
+    for (const std::int32_t value : values) int32(value);
+    return *this;
+  }
+  // Writes an array with a structure for each element.
+  template <class Range, class F>
+  Writer& structs(const Range& elements, const F& fields) {
+    count(std::size(elements));
+    for (const auto& element : elements) {
+      fields(element);
+      end_struct();
     }
     return *this;
   }
+  // The gateway sends no tagged fields.
+  Writer& end_struct() { return flexible_ ? int8(0) : *this; }
+  // Ends the outermost structure.
+  [[nodiscard]] std::string finish() { return end_struct().take(); }
 
   [[nodiscard]] std::string take() { return std::move(out_); }
 
@@ -171,6 +211,14 @@ class Writer {
     return *this;
   }
 
+  template <class Fixed>
+  Writer& length(std::int64_t value) {
+    if (!flexible_) return put(static_cast<Fixed>(value));
+    for (++value; value >= 0x80; value >>= 7) put(static_cast<std::uint8_t>(value | 0x80));
+    return put(static_cast<std::uint8_t>(value));
+  }
+
+  bool flexible_;
   std::string out_;
 };
 

@@ -45,7 +45,7 @@ class Topics(KafkaTest):
         until(lambda: self.configs(a, "tuned")["retention.ms"] == "60000", "the new retention")
         self.assertEqual(self.configs(a, "tuned")["segment.bytes"], "1073741824")
         self.assertEqual(c.info("tuned/1")["contract"]["retain_us"], 60_000_000)
-        refused = self.admin(c).alter_configs([ConfigResource("topic", "tuned", {"cleanup.policy": "compact"})])
+        refused = self.admin(c).alter_configs([ConfigResource("topic", "tuned", {"cleanup.policy": "shred"})])
         self.assertEqual(refused.resources[0][0], 40)
 
     def test_partitions_are_added(self):

@@ -318,7 +318,8 @@ class BadInput(KafkaTest):
                 ("at most", lambda wire: wire.socket.sendall(struct.pack(">i", 1 << 30))),
                 ("header is malformed", lambda wire: wire.socket.sendall(b"\0\0\0\1x")),
                 ("key 29 and version 0 is not offered", lambda wire: wire.send_raw(29, 0, b"")),
-                ("key 3 and version 9 is not offered", lambda wire: wire.send_raw(3, 9, b"")),
+                ("key 3 and version 13 is not offered", lambda wire: wire.send_raw(3, 13, b"")),
+                ("key 3 and version 9 is malformed", lambda wire: wire.send_raw(3, 9, b"\0\xff\xff\xff\x7f")),
                 ("key 3 and version 1 is malformed", lambda wire: wire.send_raw(3, 1, b"\x7f\xff\xff\xff")),
                 ("acks=0 for nowhere", lambda wire: wire.send(unanswered))):
             wire = self.wire(a)

@@ -2,7 +2,7 @@
 // Fuzzes the Kafka codec. The first byte selects requests, record batches or decompression.
 #include "node/gateway/kafka/compression.hpp"
 #include "node/gateway/kafka/records.hpp"
-#include "node/gateway/kafka/requests.hpp"
+#include "node/gateway/kafka/responses.hpp"
 #include "tests/fuzz/require.hpp"
 
 #include <isa-l/crc.h>
@@ -67,7 +67,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     RequestHeader header;
     RequestBody body;
     if (decode_request(input, header, body).empty() && header.api == Api::api_versions)
-      require(!api_versions_response(header.version).empty());
+      require(!api_versions_response(header).empty());
   }
   return 0;
 }
