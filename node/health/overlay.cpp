@@ -139,6 +139,39 @@ void add_reports(Overlay& overlay, const Overlay* earlier) {
   }
 }
 
+LogGroupRow log_group_row(const Overlay& overlay, const PeerId& coordinator, const report::LogGroup& group) {
+  LogGroupRow row{group.protocol, group.name, coordinator, group.members};
+  for (const report::LogPosition& position : group.positions) {
+    auto log = position.partition == 0 ? overlay.topics.find(position.topic) : overlay.topics.end();
+    if (log == overlay.topics.end() || log->second.contract.order < Order::total)
+      log = overlay.topics.find(position.topic + '/' + std::to_string(position.partition));
+    if (log == overlay.topics.end()) continue;
+    const std::uint64_t lag = log->second.number - std::min(log->second.number, position.done);
+    row.partitions.push_back({log->first, position.done, lag});
+    row.topics.insert(position.topic);
+    row.done += position.done;
+    row.lag += lag;
+    if (log->second.events) row.put = row.put.value_or(0) + *log->second.events;
+  }
+  return row;
+}
+
+// Two peers report a group while its coordinator changes. The one with the members counts.
+void add_log_groups(Overlay& overlay, const Overlay* earlier) {
+  for (const auto& [id, peer] : overlay.peers) {
+    if (!peer.report) continue;
+    for (const report::LogGroup& group : peer.report->log_groups)
+      if (LogGroupRow& row = overlay.log_groups[group.protocol + ':' + group.name];
+          group.members >= row.members)
+        row = log_group_row(overlay, id, group);
+  }
+  if (!earlier || earlier->at >= overlay.at) return;
+  const double seconds = std::chrono::duration<double>{overlay.at - earlier->at}.count();
+  for (auto& [key, row] : overlay.log_groups)
+    if (const auto then = earlier->log_groups.find(key); then != earlier->log_groups.end())
+      row.acked = static_cast<double>(row.done - std::min(row.done, then->second.done)) / seconds;
+}
+
 }  // namespace
 
 std::size_t TopicRow::usable() const {
@@ -170,6 +203,7 @@ Overlay assemble(Answers answers, const Overlay* earlier) {
   add_peers(answers, overlay);
   add_declarations(answers, overlay);
   add_reports(overlay, earlier);
+  add_log_groups(overlay, earlier);
   // The names of a domain have no state of their own.
   for (auto& [name, topic] : overlay.topics) {
     const auto domain = overlay.topics.find(topic.contract.domain);

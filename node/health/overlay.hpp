@@ -10,6 +10,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -64,6 +65,20 @@ struct QueueRow {
   std::vector<std::string> dead_letters_of{};
 };
 
+// A consumer group that stores positions in logs, as Kafka's groups do.
+struct LogGroupRow {
+  struct Partition {
+    std::string log;
+    std::uint64_t done = 0, lag = 0;
+  };
+  std::string protocol, name;
+  PeerId coordinator;
+  std::uint64_t members = 0, done = 0, lag = 0;  // the last two are sums over the partitions
+  std::set<std::string> topics{};
+  std::vector<Partition> partitions{};
+  Rate put{}, acked{};
+};
+
 struct Overlay {
   WallTime at{};
   PeerId self;
@@ -71,6 +86,7 @@ struct Overlay {
   std::map<std::string, TopicRow> topics{};  // including the topics that carry queues
   std::map<std::string, QueueRow> queues{};  // including the queues of consumer groups
   AccessState access{};
+  std::map<std::string, LogGroupRow> log_groups{};  // by "PROTOCOL:NAME"
 
   // The start of the id if the peer has no name.
   [[nodiscard]] std::string name_of(const PeerId& id) const;

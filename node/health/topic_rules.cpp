@@ -161,6 +161,19 @@ void check_queue(const Overlay& overlay, const std::string& name, const QueueRow
   out.push_back(std::move(problem));
 }
 
+// Members commit only every few seconds, so the lag of a healthy group follows the rate of its topics.
+void check_log_group(const std::string& key, const LogGroupRow& group, std::vector<Problem>& out) {
+  if (!lags(group.lag, reader_lag_least, std::max(group.put, group.acked))) return;
+  out.push_back(
+      {.kind = "group_lagging",
+       .title = "Consumer group lagging",
+       .subjects = {{"group", group.name, key}},
+       .cause = "The " + group.protocol + " group is " + std::to_string(group.lag) + " records behind.",
+       .remedy = group.members == 0 ? "Start a member, or delete the group."
+                                    : "Add members to the group, or check why they are slow.",
+       .may_be_brief = true});
+}
+
 void check_member(const Overlay& overlay, const PeerId& id, const report::Topic& topic,
                   std::vector<Problem>& out) {
   if (!topic.awaited.empty()) {
@@ -216,6 +229,7 @@ void find_topic_problems(const Overlay& overlay, std::vector<Problem>& out) {
     check_lag(overlay, topic_subject(overlay, name), topic, out);
   }
   for (const auto& [name, queue] : overlay.queues) check_queue(overlay, name, queue, out);
+  for (const auto& [key, group] : overlay.log_groups) check_log_group(key, group, out);
   for (const auto& [id, peer] : overlay.peers) {
     if (!peer.report) continue;
     for (const report::Incident& incident : peer.report->incidents) add_incident(overlay, incident, out);

@@ -212,6 +212,37 @@ Json queues_view(const Snapshot& snapshot, const std::string& selected) {
   return queues;
 }
 
+// It has the keys of a native group, with null for the figures that a log does not have.
+Json log_group_json(const Overlay& overlay, const std::string& key, const LogGroupRow& group,
+                    bool with_details) {
+  Json item = queue_json(overlay, key, {.options = {}, .put = group.put, .acked = group.acked}, false);
+  std::string topics;
+  for (const std::string& topic : group.topics) topics += (topics.empty() ? "" : ", ") + topic;
+  item.update(Json{{"group", group.name},
+                   {"protocol", group.protocol},
+                   {"pattern", topics},
+                   {"where", ""},
+                   {"waiting", group.lag},
+                   {"consumers", group.members},
+                   {"coordinator", named_json(overlay, group.coordinator)}});
+  if (const auto state = overlay.topics.find("boato/" + group.protocol + "/state");
+      state != overlay.topics.end())
+    add_replicas(overlay, state->second, with_details, item);
+  if (!with_details) return item;
+  Json& partitions = item["partitions"] = Json::array();
+  for (const LogGroupRow::Partition& partition : group.partitions)
+    partitions.push_back(Json{{"topic", partition.log}, {"offset", partition.done}, {"lag", partition.lag}});
+  return item;
+}
+
+Json groups_view(const Snapshot& snapshot, const std::string& selected) {
+  Json groups = queues_view<true>(snapshot, selected);
+  for (const auto& [key, group] : snapshot.overlay->log_groups)
+    if (selected.empty() || selected == key)
+      groups.push_back(log_group_json(*snapshot.overlay, key, group, !selected.empty()));
+  return groups;
+}
+
 Json gateways_view(const Snapshot& snapshot, const std::string& selected) {
   Json gateways = Json::array();
   for (const auto& [id, peer] : snapshot.overlay->peers) {
@@ -243,11 +274,12 @@ Json totals_json(const Overlay& overlay) {
     waiting += queue.figures ? queue.figures->waiting : 0;
     groups += group_in(name, queue.options).empty() ? 0 : 1;
   }
+  for (const auto& [key, group] : overlay.log_groups) waiting += group.lag;
   return Json{
       {"programs", programs},
       {"topics", std::ranges::count_if(overlay.topics, [](const auto& t) { return !is_own_topic(t.first); })},
       {"queues", overlay.queues.size() - groups},
-      {"groups", groups},
+      {"groups", groups + overlay.log_groups.size()},
       {"waiting", waiting},
       {"connections", connections},
       {"published_per_s", rate_json(published)},
@@ -291,7 +323,7 @@ constexpr std::array<View, 7> all_views{{{"health", health_view},
                                          {"nodes", nodes_view},
                                          {"topics", topics_view},
                                          {"queues", queues_view<false>},
-                                         {"groups", queues_view<true>},
+                                         {"groups", groups_view},
                                          {"gateways", gateways_view}}};
 
 }  // namespace

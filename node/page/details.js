@@ -151,6 +151,30 @@ export function queueView(name) {
   };
 }
 
+/** @param {string} name that of the group's queue, or a protocol, ":" and the group's name @returns {View} */
+export function groupView(name) {
+  if (name.startsWith("group/")) return queueView(name);
+  const top = element("div");
+  /** @type {PagedTable<GroupPartition>} */
+  const partitions = new PagedTable([
+    { head: "Partition", cell: (/** @type {GroupPartition} */ part) => link("topic", part.topic), value: (part) => part.topic },
+    figureColumn("Committed offset", (part) => part.offset), figureColumn("Lag", (part) => part.lag),
+  ], "The group has committed no offset.");
+  return {
+    title: name,
+    root: element("div", "", top, card("Partitions", partitions.root)),
+    async refresh(health) {
+      const { groups: [group] } = await get("groups", { name });
+      this.title = group.group ?? name;
+      patch(top, heading("Consumer group", this.title), problemsOf(health, "group", name), tiles([
+        ["Lag", count(group.waiting)], ["Members", count(group.consumers)],
+        ["In", `${count(group.put_per_s)}/s`], ["Committed", `${count(group.acked_per_s)}/s`]]),
+      card("About", facts([["Protocol", group.protocol], ["Coordinator", group.coordinator && nodeLink(group.coordinator)]])));
+      partitions.show(group.partitions ?? []);
+    },
+  };
+}
+
 /** @param {string} key the protocol, "@" and the node's id @returns {View} */
 export function gatewayView(key) {
   const [protocol, id] = key.split("@"), top = element("div");

@@ -99,7 +99,7 @@ export function queuesView() {
 export function groupsView() {
   /** @type {Column<QueueRow>[]} */
   const names = [{ head: "Group", cell: (row) => link("group", row.name, row.group), value: (row) => row.group ?? "" },
-    textColumn("Topics", (row) => row.pattern ?? "")];
+    textColumn("Topics", (row) => row.pattern ?? ""), textColumn("Protocol", (row) => row.protocol ?? "boato", true)];
   return listView("Consumer groups", [...names, ...queueFigures], async () => unwellFirst((await get("groups")).groups, lacksReplicas),
     "There are no consumer groups. \"boato sub TOPIC --group NAME\" creates one.");
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Opens the view that the address names, and keeps it and the header up to date.
 import { Pending, Refusal, get } from "./api.js";
-import { gatewayView, nodeView, queueView, topicView, unknownView } from "./details.js";
+import { gatewayView, groupView, nodeView, queueView, topicView, unknownView } from "./details.js";
 import { patch } from "./dom.js";
 import { clockTime, counted } from "./format.js";
 import { gatewaysView, groupsView, nodesView, queuesView, topicsView } from "./lists.js";
@@ -14,7 +14,7 @@ const REFRESH_MS = 1000, RETRY_MS = 200;
 /** @type {Map<string, (key: string) => View>} */
 const VIEWS = new Map(Object.entries({
   "": overviewView, topology: () => new TopologyView(), nodes: nodesView, node: nodeView, topics: topicsView, topic: topicView,
-  queues: queuesView, queue: queueView, groups: groupsView, group: queueView, gateways: gatewaysView, gateway: gatewayView,
+  queues: queuesView, queue: queueView, groups: groupsView, group: groupView, gateways: gatewaysView, gateway: gatewayView,
 }));
 
 /** @param {string} selector */

@@ -48,13 +48,15 @@ interface TopicDetails extends TopicRow {
 }
 interface Member extends Named { subscribes: boolean; filter: string }
 interface QueueRow extends Replicated {
-  name: string; group?: string; pattern?: string; where?: string;
+  name: string; group?: string; protocol?: string; pattern?: string; where?: string;
   put_per_s: Figure; acked_per_s: Figure; waiting: Figure; leases: Figure; delayed: Figure; consumers: Figure;
   oldest_age_us: Figure; put: Figure; acked: Figure; redeliveries: Figure; dead_letters: Figure;
 }
 interface QueueDetails extends QueueRow {
   options: Record<string, unknown>; dead_letter_queue: string | null; dead_letters_of: string[];
 }
+interface GroupPartition { topic: string; offset: number; lag: number }
+interface GroupDetails extends QueueRow { coordinator?: Named; partitions?: GroupPartition[] }
 interface GatewayRow {
   protocol: string; node: Named; listen: string[]; connections: number; messages_in: number;
   messages_out: number; certificate_expires_us: number;
@@ -91,7 +93,7 @@ interface Routes {
   nodes: { nodes: NodeDetails[] };
   topics: { topics: TopicDetails[] };
   queues: { queues: QueueDetails[] };
-  groups: { groups: QueueDetails[] };
+  groups: { groups: GroupDetails[] };
   gateways: { gateways: GatewayRow[] };
   members: { members: Member[] };
   clients: { clients: GatewayClient[] };

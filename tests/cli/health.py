@@ -213,6 +213,18 @@ class Nodes(HealthTest):
 
 
 class Topics(HealthTest):
+    def test_a_kafka_group_that_lags(self) -> None:
+        a, _, _ = self.start()
+        broker = self.lab.address()
+        self.lab.node("broker", "--kafka", broker, join=a, disk=True)
+        self.lab.run("-b", broker, "-P", "-t", "orders", stdin=b"x\n" * 5001, program="kcat").ok()
+        self.lab.run("-b", broker, "-G", "billing", "-X", "auto.offset.reset=earliest", "-c", "1", "orders",
+                     program="kcat").ok()
+        self.find("group_lagging", "billing", "5000 records behind")
+        for view in ("groups", "group/kafka:billing"):
+            self.page.open(self.watcher, view)
+            self.page.shows("main", "billing", "orders", "kafka", "5,000")
+
     def test_readers_that_lag_or_are_missing_and_dead_letters(self):
         a, b, c = self.start()
         a.run("topic", "create", "ledger", *ORDERED).ok()
