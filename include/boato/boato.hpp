@@ -6,11 +6,13 @@
 #include <boato/admin.hpp>
 #include <boato/backup.hpp>
 #include <boato/compaction.hpp>
+#include <boato/compaction_policy.hpp>
 #include <boato/completion.hpp>
 #include <boato/device.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>
 #include <boato/key_value.hpp>
+#include <boato/log_admin.hpp>
 #include <boato/machine.hpp>
 #include <boato/network.hpp>
 #include <boato/nodes.hpp>
