@@ -25,6 +25,7 @@ set(host_sources
   host/api/history_scan.cpp
   host/api/key_value.cpp
   host/api/lease.cpp
+  host/api/log_admin.cpp
   host/api/log_reads.cpp
   host/api/lookup.cpp
   host/api/machine.cpp
