@@ -1,21 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/courier.hpp"
 
-#include "node/gateway/amqp/catalog.hpp"
-
 namespace boato::gateway::amqp {
 namespace {
 
 constexpr std::string_view inbox_topic = "boato/amqp/inbox";
-constexpr auto answer_within = std::chrono::seconds{10};
+constexpr auto answer_within = std::chrono::seconds{25};
 constexpr std::size_t unanswered_max = 16384, part_header_bytes = 16;
 constexpr std::size_t full_batch_bytes = std::size_t{256} << 10, batch_bytes_max = std::size_t{64} << 20;
 
 }  // namespace
 
 // The numbers begin at random, so that an answer to an earlier run confirms nothing.
-Courier::Courier(Context& context, Receiver receiver)
+Courier::Courier(Context& context, Catalog& catalog, Receiver receiver)
     : context_{context},
+      catalog_{catalog},
       receiver_{std::move(receiver)},
       part_bytes_{std::max<std::size_t>(context.settings.number("limits.payload_max"), 64) -
                   part_header_bytes},
@@ -31,6 +30,7 @@ Result<void> Courier::join() {
   if (!subscription) return subscription.error();
   subscription_ = std::move(*subscription);
   seconds_ = context_.loop.every(std::chrono::seconds{1}, [this] {
+    for (const Member& gateway : catalog_.table().gateways()) seen_.insert(gateway.id);
     while (!unanswered_.empty() && unanswered_.begin()->second.deadline <= Clock::now())
       answer(unanswered_.begin()->first, Errc::unreachable);
   });
@@ -50,8 +50,43 @@ Result<void> Courier::put(const QueueRecord& queue, const Message& message, cons
   for (const std::string* field :
        {&message.exchange, &message.routing_key, &message.properties, &message.body})
     put_field(out, *field);
-  unanswered_.emplace_hint(unanswered_.end(), last_number_, Unanswered{Clock::now() + answer_within, done});
+  unanswered_.emplace_hint(unanswered_.end(), last_number_,
+                           Unanswered{Clock::now() + answer_within, done, queue.owner->peer, queue.id});
+  if (!std::exchange(watching_, true)) context_.loop.spawn(watch_receivers());
   return {};
+}
+
+Async<std::set<PeerId>> Courier::departed() {
+  const auto members = co_await context_.loop.call<Result<std::vector<Member>>>(
+      [&](const auto& done) { topic_.members_async(done); });
+  std::set<PeerId> peers;
+  if (!members) co_return peers;
+  for (const auto& [ticket, put] : unanswered_)
+    if (seen_.contains(put.to)) peers.insert(put.to);
+  for (const Member& member : *members) peers.erase(member.id);
+  co_return peers;
+}
+
+// An isolated node also misses the others, so it must first show that it reaches a quorum.
+Async<> Courier::watch_receivers() {
+  while (!unanswered_.empty()) {
+    const std::uint64_t oldest = unanswered_.begin()->first;
+    co_await context_.loop.sleep(std::chrono::milliseconds{50});
+    if (!unanswered_.contains(oldest)) continue;
+    const std::set<PeerId> suspects = co_await departed();
+    if (suspects.empty()) continue;
+    const Result<void> refreshed = co_await catalog_.table().await_refresh();
+    const std::set<PeerId> absent = co_await departed();
+    for (const PeerId& peer : suspects)
+      if (refreshed && absent.contains(peer)) on_departure_(peer);
+  }
+  watching_ = false;
+}
+
+void Courier::on_deleted(std::uint64_t queue) {
+  for (const auto& entry : unanswered_)
+    if (entry.second.queue == queue)
+      context_.loop.defer([this, ticket = entry.first] { answer(ticket, {}); });
 }
 
 Courier::Batch& Courier::open_batch(const PeerId& to) {
@@ -80,11 +115,9 @@ bool Courier::send(const PeerId& to, Batch& batch) {
     const auto sent =
         topic_.try_publish(bytes(part), {.to = Target::peer(to), .receipt = ReceiptLevel::accepted});
     if (sent) continue;
-    if (sent.error().code == Errc::would_block) return false;
-    context_.loop.defer([this, tickets = std::move(batch.tickets)] {
-      for (const std::uint64_t ticket : tickets) answer(ticket, Errc::unreachable);
-    });
-    break;
+    return sent.error().code != Errc::would_block &&
+           std::ranges::none_of(batch.tickets,
+                                [this](std::uint64_t ticket) { return unanswered_.contains(ticket); });
   }
   return true;
 }
@@ -92,6 +125,7 @@ bool Courier::send(const PeerId& to, Batch& batch) {
 // The puts of a batch that lacks a part get no answer.
 void Courier::on_part(const Event& event) {
   const PeerId from = event.id().publisher;
+  seen_.insert(from);
   FieldReader part{event.text()};
   const auto number = part.be<std::uint64_t>();
   const std::size_t offset = part.be<std::uint32_t>(), size = part.be<std::uint32_t>();

@@ -22,6 +22,17 @@ Outcome<> check_redeclaration(const QueueRecord& existing, const QueueRecord& wa
 
 }  // namespace
 
+// A publisher is confirmed only when the table has the deletion. If the gateway returns, its consumers are
+// therefore cancelled, and do not just miss messages.
+QueueAdmin::QueueAdmin(Context& context, Catalog& catalog, Queues& queues, Exchanges& exchanges,
+                       Census& census)
+    : context_{context}, catalog_{catalog}, queues_{queues}, exchanges_{exchanges}, census_{census} {
+  queues_.on_departure([this](const PeerId& gateway) {
+    for (const auto& [name, queue] : catalog_.queues())
+      if (queue.owner && queue.owner->peer == gateway) erase(queue, [](const Outcome<>&) {});
+  });
+}
+
 std::uint64_t QueueAdmin::begin_connection() { return *connections_.insert(++last_connection_).first; }
 
 void QueueAdmin::end_connection(std::uint64_t connection, const std::shared_ptr<void>& pending) {

@@ -15,8 +15,7 @@ class QueueAdmin {
     bool if_unused = false, if_empty = false;
   };
 
-  QueueAdmin(Context& context, Catalog& catalog, Queues& queues, Exchanges& exchanges, Census& census)
-      : context_{context}, catalog_{catalog}, queues_{queues}, exchanges_{exchanges}, census_{census} {}
+  QueueAdmin(Context& context, Catalog& catalog, Queues& queues, Exchanges& exchanges, Census& census);
 
   // A connection's number, which owns its exclusive queues until end_connection().
   [[nodiscard]] std::uint64_t begin_connection();

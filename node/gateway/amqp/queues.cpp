@@ -32,8 +32,10 @@ QueueRecord record_of(const Queue& queue) {
 Queues::Queues(Context& context, Catalog& catalog)
     : context_{context},
       catalog_{catalog},
-      courier_{context, [this](std::string_view name, std::uint64_t id,
-                               const Message& message) { return receive(name, id, message); }},
+      courier_{context, catalog,
+               [this](std::string_view name, std::uint64_t id, const Message& message) {
+                 return receive(name, id, message);
+               }},
       host_{context.loop, context.settings.number("gateway.memory_max")} {
   catalog_.table().watch([this](const std::string& key, const TableEntry*) {
     if (key.starts_with(queue_kind)) on_change(key.substr(1));
@@ -44,6 +46,9 @@ Queues::Queues(Context& context, Catalog& catalog)
 void Queues::on_change(const std::string& name) {
   missing_.erase(name);
   const QueueRecord* record = catalog_.queue(name);
+  if (const auto before = remote_ids_.extract(name); before && (!record || record->id != before.mapped()))
+    courier_.on_deleted(before.mapped());
+  if (record && remote(name)) remote_ids_[name] = record->id;
   if (const auto at = stores_.find(name); at != stores_.end()) {
     if (record && record->id == at->second->record().id) return;
     if (at->second->record().owner) std::static_pointer_cast<LocalQueue>(at->second)->close();

@@ -34,6 +34,7 @@ class Queues {
   Result<void> put(std::string_view name, const Message& message, const Done& done);
   // It gets the dead letters of local queues. It must be set before the first of them is declared.
   void on_dead(decltype(LocalQueueHost::on_dead) handler) { host_.on_dead = std::move(handler); }
+  void on_departure(std::function<void(const PeerId&)> handler) { courier_.on_departure(std::move(handler)); }
   void on_second();
 
  private:
@@ -51,6 +52,7 @@ class Queues {
   Courier courier_;
   LocalQueueHost host_;
   std::map<std::string, StorePtr, std::less<>> stores_;
+  std::map<std::string, std::uint64_t> remote_ids_;  // of the local queues of other gateways
   std::set<std::string> missing_;
   std::list<std::pair<std::string, Reply<QueueRecord>>> opening_;  // a reply that was given is empty
 };

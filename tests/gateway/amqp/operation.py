@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Logins and rights, bad and slow clients, native peers, and the failure of nodes."""
 import contextlib
+import signal
 import ssl
 import struct
 import threading
@@ -189,6 +190,24 @@ class Failures(AmqpTest):
                     if isinstance(answer, spec.Basic.Ack):
                         confirmed.update(numbers[answered:answer.delivery_tag])
                     answered = answer.delivery_tag
+
+    def test_confirms_outlive_the_node_of_a_listener(self) -> None:
+        sender, node = self.channel(0), self.cluster.nodes[2]
+        sender.queue_declare(self.name, durable=True)
+        sender.queue_bind(self.name, "amq.fanout")
+        for fault in (signal.SIGSTOP, signal.SIGKILL):
+            listener = self.channel(2)
+            inbox = listener.queue_declare("", exclusive=True).method.queue
+            listener.queue_bind(inbox, "amq.fanout")
+            self.listen(listener, inbox)
+            sender.basic_publish("amq.fanout", "", "before")
+            node.send(fault)
+            for body in ("during", "after"):
+                sender.basic_publish("amq.fanout", "", body)
+            self.assertEqual(self.drain(sender, self.name), [b"before", b"during", b"after"])
+            if fault == signal.SIGSTOP:  # the listener has missed confirmed messages, so it is cancelled
+                node.send(signal.SIGCONT)
+                self.wait(lambda: not listener.consumer_tags, listener)
 
     def test_no_confirmed_message_is_lost(self):
         reader = self.channel(0)
