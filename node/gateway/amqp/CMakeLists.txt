@@ -20,6 +20,7 @@ boato_gateway(amqp
     layout.cpp
     link.cpp
     local_queue.cpp
+    memory.cpp
     message.cpp
     names.cpp
     native_queue.cpp
@@ -36,6 +37,7 @@ boato_gateway(amqp
     v1/connection.cpp
     v1/conversion.cpp
     v1/encoding.cpp
+    v1/engine_memory.cpp
     v1/inbound.cpp
     v1/login.cpp
     v1/outbound.cpp

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "node/gateway/amqp/dead_letters.hpp"
+#include "node/gateway/amqp/memory.hpp"
 #include "node/gateway/amqp/queue_admin.hpp"
 
 namespace boato::gateway::amqp {
@@ -24,7 +25,7 @@ struct Limits {
   std::uint32_t frame_max;
   std::size_t body_max, older_body_max;  // the second holds while a gateway of release 0.2.0 runs
   std::size_t buffered_max;              // of the messages of one queue that wait for one channel
-  std::size_t held_max;  // of a connection's unacknowledged messages, and of its incomplete ones
+  std::size_t held_max;  // of a connection's incomplete messages, and of those that wait for one consumer
 };
 
 struct Broker {
@@ -39,6 +40,7 @@ struct Broker {
 
   Context& context;
   const Limits limits{context.settings};
+  MemoryBudget memory{context.settings.number("gateway.memory_max")};
   Catalog catalog;
   Exchanges exchanges{catalog};
   Queues queues{context, catalog};

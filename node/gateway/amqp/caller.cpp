@@ -15,6 +15,7 @@ struct Caller::Epoch {
 Caller::Caller(Broker& shared, std::shared_ptr<Client> client)
     : broker{shared},
       id{shared.admin.begin_connection()},
+      memory{shared.memory, *client},
       client_{std::move(client)},
       name_stem_{"amq.gen-" + std::to_string(random_id()) + '-'} {}
 
@@ -58,6 +59,15 @@ void Caller::after_pending(Loop::Task task) {
   epoch_->inbox = broker.context.loop.inbox();
   epoch_->on_end = std::move(task);
   epoch_.reset();
+}
+
+Outcome<> Caller::check_memory(std::size_t growth) const {
+  if (!memory.has_room_for(growth))
+    return Refusal{AMQP_RESOURCE_ERROR,
+                   "the channels, consumers, links and transactions of this connection exceed a quarter of "
+                   "gateway.memory_max"};
+  memory.enforce_budget();
+  return {};
 }
 
 Outcome<> Caller::check(Right right, std::string_view kind, std::string_view name) const {

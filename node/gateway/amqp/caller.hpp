@@ -50,12 +50,15 @@ class Caller {
   [[nodiscard]] Outcome<> check_exchange(Right right, std::string_view name) const;
   // These names are not scoped.
   [[nodiscard]] Outcome<> check_publishing(std::string_view exchange, std::string_view routing_key) const;
+  // It must be called for each frame. A refusal ends the connection.
+  [[nodiscard]] Outcome<> check_memory(std::size_t growth = 0) const;
   [[nodiscard]] Client& client() const { return *client_; }
 
   Broker& broker;
   const std::uint64_t id;
-  std::size_t incomplete_bytes = 0, unacked_bytes = 0;
-  Loop::Task on_released;  // the last hold has ended
+  MemoryAccount memory;
+  std::size_t incomplete_bytes = 0;  // in AMQP 0-9-1, as their headers announce them
+  Loop::Task on_released;            // the last hold has ended
 
  private:
   struct Epoch;
@@ -70,7 +73,7 @@ class Caller {
   Clock::time_point held_since_;
 };
 
-// What an unacknowledged message counts towards Limits::held_max.
+// What an unacknowledged message counts towards MemoryAccount::unacked.
 [[nodiscard]] inline std::size_t weight_of(const Delivery& delivery) {
   constexpr std::size_t overhead = 512;
   return delivery.size() + overhead;

@@ -7,7 +7,7 @@ namespace {
 using Right = Link::Right;
 using Verdict = Consumers::Verdict;
 
-constexpr std::size_t consumers_max = 65536;
+constexpr std::size_t consumers_max = 65536, channel_footprint = 4096;
 
 std::uint32_t as_count(std::uint64_t count) {
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(count, UINT32_MAX));
@@ -32,7 +32,10 @@ Channel::Channel(Link& link, std::uint16_t number)
           std::make_shared<Publisher>(ChannelPort{link, number, [this](const Refusal& why) { fail(why); }})},
       consumers_{
           std::make_shared<Consumers>(ChannelPort{link, number, [this](const Refusal& why) { fail(why); }})} {
+  link_.memory.state.add(channel_footprint);
 }
+
+Channel::~Channel() { link_.memory.state.remove(channel_footprint); }
 
 void Channel::stop() {
   state_ = State::closed;

@@ -12,6 +12,9 @@ namespace boato::gateway::amqp {
 class Channel : public std::enable_shared_from_this<Channel> {
  public:
   Channel(Link& link, std::uint16_t number);
+  ~Channel();
+  Channel(const Channel&) = delete;
+  Channel& operator=(const Channel&) = delete;
 
   void on_method(const Method& method);
   void on_content(const Frame& frame);

@@ -2,6 +2,13 @@
 #include "node/gateway/amqp/consumers.hpp"
 
 namespace boato::gateway::amqp {
+namespace {
+
+constexpr std::size_t feed_footprint = 4096;
+
+std::size_t consumer_footprint(const std::string& tag) { return 256 + 2 * tag.size(); }
+
+}  // namespace
 
 void Consumers::set_prefetch(std::uint16_t count, bool whole_channel) {
   (whole_channel || port_.link.prefetch_is_for_channel ? channel_prefetch_ : consumer_prefetch_) = count;
@@ -11,6 +18,7 @@ void Consumers::set_prefetch(std::uint16_t count, bool whole_channel) {
 void Consumers::add(const std::string& tag, const StorePtr& store, bool no_ack) {
   const Limits& limits = port_.link.broker.limits;
   std::shared_ptr<Feed>& feed = feeds_[store.get()];
+  port_.link.memory.state.add(consumer_footprint(tag) + (feed ? 0 : feed_footprint));
   if (!feed)
     feed = std::make_shared<Feed>(
         [store](const TapOptions& options) { return store->tap(options); },
@@ -28,6 +36,8 @@ void Consumers::cancel(const std::string& tag) {
   const ConsumerPtr& consumer = entry.mapped();
   const auto feed = feeds_.find(consumer->store.get());
   feed->second->remove(consumer);
+  port_.link.memory.state.remove(consumer_footprint(entry.key()) +
+                                 (feed->second->empty() ? feed_footprint : 0));
   if (feed->second->empty()) {
     feed->second->close(port_.link.pending_done());
     std::erase(passed_over_, feed->first);
@@ -63,7 +73,7 @@ void Consumers::wake() {
 }
 
 std::size_t Consumers::room() const {
-  if (!unacked_.empty() && port_.link.unacked_bytes >= port_.link.broker.limits.held_max) return 0;
+  if (!unacked_.empty() && port_.link.memory.has_too_many_unacked()) return 0;
   if (channel_prefetch_ == 0) return Feed::unlimited;
   return channel_prefetch_ - std::min<std::size_t>(channel_prefetch_, unacked_.size());
 }
@@ -163,7 +173,7 @@ void Consumers::deliver(Unacked unacked, bool no_ack, const Send& send,
     set_delivery_count(content, delivery.earlier_tries());
   if (!no_ack) {
     ++counts.messages_out;
-    port_.link.unacked_bytes += weight_of(delivery);
+    port_.link.memory.unacked.add(weight_of(delivery));
     unacked_.emplace_hint(unacked_.end(), ++last_tag_, std::move(unacked));
     return send(last_tag_, redelivered, content);
   }
@@ -200,7 +210,7 @@ Outcome<> Consumers::settle(std::uint64_t tag, bool multiple, Verdict verdict) {
 
 void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done) {
   const DeliveryPtr& delivery = unacked.delivery;
-  port_.link.unacked_bytes -= weight_of(*delivery);
+  port_.link.memory.unacked.remove(weight_of(*delivery));
   if (const auto feed = unacked.consumer ? unacked.consumer->feed.lock() : nullptr)
     feed->on_settled(unacked.consumer);
   if (verdict == Verdict::requeue) return delivery->requeue({}, done);

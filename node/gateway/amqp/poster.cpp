@@ -110,7 +110,7 @@ void Poster::put_all() {
 
 void Poster::finish() {
   const auto self = shared_from_this();
-  posting_ = {};
+  static_cast<void>(std::exchange(posting_, {}));  // an assignment would keep the capacity
   routed_ = nullptr;
   std::exchange(tally_, nullptr)->count({});
   owner_.on_idle();

@@ -34,6 +34,7 @@ void Publisher::on_content(const Frame& frame) {
     return port_.fail({AMQP_FRAME_ERROR, "a body is longer than its header says"});
   } else {
     message_.body += frame.payload;
+    port_.link.memory.buffers.add(frame.payload.size());
   }
   if (message_.body.size() == body_size_) complete();
 }
@@ -70,12 +71,18 @@ Outcome<> Publisher::on_header(std::string_view payload) {
   message_.properties = std::move(addressing->properties);
   body_size_ = header->body_size;
   link.incomplete_bytes += body_size_ + message_.properties.size();
+  link.memory.buffers.add(message_.properties.size());
   stage_ = Stage::body;
   return {};
 }
 
-void Publisher::complete() {
+void Publisher::end_body() {
   port_.link.incomplete_bytes -= body_size_ + message_.properties.size();
+  port_.link.memory.buffers.remove(message_.body.size() + message_.properties.size());
+}
+
+void Publisher::complete() {
+  end_body();
   ++port_.link.broker.context.counts.messages_in;
   stage_ = Stage::idle;
   if (confirming_) confirms_.push_back(Confirm::open);
@@ -139,12 +146,12 @@ void Publisher::flush() {
 }
 
 void Publisher::stop() {
-  if (stage_ == Stage::body) port_.link.incomplete_bytes -= body_size_ + message_.properties.size();
+  if (stage_ == Stage::body) end_body();
   if (const std::size_t lacking = poster_->cancel(); lacking > 0 && tag_ == 0)
     port_.link.broker.context.counts.drops["closed"] += lacking;
   flush();
   stage_ = Stage::stopped;
-  message_ = {};
+  static_cast<void>(std::exchange(message_, {}));  // an assignment would keep the capacity
   hold_.reset();
 }
 

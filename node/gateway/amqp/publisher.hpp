@@ -27,6 +27,7 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   enum class Confirm : std::uint8_t { open, ack, nack };
 
   Outcome<> on_header(std::string_view payload);
+  void end_body();
   void complete();
   void on_routed(const Outcome<std::size_t>& queues, const Message& message);
   void on_waiting(bool full);

@@ -53,6 +53,7 @@ std::size_t AmqpSession::on_bytes(std::string_view input) {
     if (!frame || !*frame) break;
     used += (*frame)->payload.size() + frame_overhead;
     on_frame(**frame);
+    if (const auto fits = link_.check_memory(); !fits) link_.fail(fits.error());
   }
   return used;
 }

@@ -43,8 +43,8 @@ std::size_t Connection::on_bytes(std::string_view input) {
   for (process(); !caller_.held_since() && !caller_.client().closed(); process()) {
     const std::size_t size = check_frame(input.substr(used));
     if (size == 0) break;
-    expects_header_ = false;
-    feed(input.substr(used, size));
+    std::exchange(expects_header_, false) ? feed(input.substr(used, size))
+                                          : take_frame(input.substr(used, size));
     used += size;
     if (!logged_in_ || expects_header_) flush();
   }
@@ -58,10 +58,25 @@ std::size_t Connection::check_frame(std::string_view input) {
   FieldReader head{input};
   const std::size_t size = head.be<std::uint32_t>(), offset = 4 * head.be<std::size_t>(1);
   const bool fits = offset >= header_bytes && offset <= size && size <= caller_.broker.limits.frame_max;
-  if (fits && input.size() < size) return 0;
-  if (fits && (offset == size || is_shallow(input.substr(offset, size - offset)))) return size;
-  fail({AMQP_SYNTAX_ERROR, "a frame is malformed, too large, or has more than 32 levels"});
+  if (fits) return input.size() < size ? 0 : size;
+  fail({AMQP_SYNTAX_ERROR, "a frame is malformed, or larger than amqp.frame_max"});
   return 0;
+}
+
+void Connection::take_frame(std::string_view frame) {
+  const std::size_t offset = 4 * std::size_t{static_cast<std::uint8_t>(frame[4])};
+  if (offset == frame.size()) return feed(frame);
+  const std::optional<Performative> performative = measure_performative(frame.substr(offset));
+  if (!performative) return fail({AMQP_SYNTAX_ERROR, "a frame is malformed, or has more than 32 levels"});
+  if (const auto fits = caller_.check_memory(engine_.on_frame(*performative)); !fits)
+    return fail(fits.error());
+  const std::size_t size = offset + performative->bytes;
+  std::string bare;
+  put_number(bare, static_cast<std::uint32_t>(size));
+  feed(bare.append(frame.substr(4, size - 4)));
+  payload_ = frame.substr(size);
+  process();
+  payload_ = {};
 }
 
 void Connection::feed(std::string_view frame) {
@@ -108,6 +123,7 @@ void Connection::flush() {
 }
 
 void Connection::on_event(pn_event_t* event) {
+  engine_.on_event(event);
   if (!logged_in_) return;
   pn_link_t* link = pn_event_link(event);
   const auto at = links_.find(link);
@@ -124,7 +140,7 @@ void Connection::on_event(pn_event_t* event) {
     case PN_LINK_REMOTE_DETACH: return detach(link, false);
     case PN_LINK_FLOW: return endpoint ? endpoint->on_flow() : void();
     case PN_DELIVERY:
-      if (endpoint) return endpoint->on_delivery(pn_event_delivery(event));
+      if (endpoint) return endpoint->on_delivery(pn_event_delivery(event), std::exchange(payload_, {}));
       // The client has sent it before it learned that the link is closed.
       if (pn_delivery_readable(pn_event_delivery(event))) pn_delivery_settle(pn_event_delivery(event));
       return;
@@ -186,7 +202,7 @@ void Connection::on_resolved(pn_link_t* link, const Outcome<>& resolved) {
   pn_link_open(link);
   if (!resolved) return refuse(resolved.error());
   Attached& attached = links_.at(link);
-  LinkPort port{caller_, link, [this] { process_soon(); }, refuse};
+  LinkPort port{caller_, engine_, link, [this] { process_soon(); }, [this] { flush(); }, refuse};
   if (is_source)
     attached.endpoint = std::make_shared<Outbound>(std::move(port), attached.terminus->store(),
                                                    attached.terminus->selector());
@@ -237,6 +253,7 @@ void Connection::wake_links() {
 }
 
 void Connection::on_second() {
+  caller_.memory.enforce_budget();
   for (const auto& [link, attached] : links_)
     if (attached.endpoint) attached.endpoint->on_second();
   if (const auto since = caller_.held_since();

@@ -33,6 +33,7 @@ class Connection final : public Session, public std::enable_shared_from_this<Con
   void begin(bool with_sasl);
   // 0: the frame is incomplete, or was refused.
   [[nodiscard]] std::size_t check_frame(std::string_view input);
+  void take_frame(std::string_view frame);
   void feed(std::string_view frame);
   void process();
   void process_soon();
@@ -48,7 +49,9 @@ class Connection final : public Session, public std::enable_shared_from_this<Con
   void wake_links();
 
   Caller caller_;
+  EngineMemory engine_{caller_.memory};
   pn_connection_driver_t driver_{};
+  std::string_view payload_;  // of the frame whose events are being processed
   std::shared_ptr<Login> login_;
   bool has_begun_ = false, logged_in_ = false, expects_header_ = true, process_due_ = false;
   std::string failure_;  // for the log

@@ -28,16 +28,37 @@ std::uint8_t read_constructor(FieldReader& in) {
   return in.be<std::uint8_t>();
 }
 
-// Like Proton, it follows the counts of containers and not their sizes.
+// Proton follows the count of a container in some places and its size in others, so they must agree.
 // NOLINTNEXTLINE(misc-no-recursion): the depth is bounded
 void check_value(FieldReader& in, std::uint8_t code, int levels, std::size_t& budget) {
   if (!in.require(levels > 0 && budget-- > 0)) return;
   if (code < 0xC0) return skip_value(in, code);
-  in.bytes(size_width(code));
+  const auto size = in.be<std::size_t>(size_width(code));
+  const std::size_t before = in.left();
   const auto count = in.be<std::size_t>(size_width(code));
   const std::uint8_t of_array = code >= 0xE0 ? read_constructor(in) : 0;
   for (std::size_t index = 0; index < count && in.ok(); ++index)
     check_value(in, code >= 0xE0 ? of_array : read_constructor(in), levels - 1, budget);
+  in.require(before - in.left() == size);
+}
+
+// Any other type counts as absent.
+std::optional<std::uint32_t> read_uint(FieldReader& in) {
+  const std::uint8_t code = read_constructor(in);
+  if (code == 0x43 || code == 0x52 || code == 0x70)
+    return in.be<std::uint32_t>(code == 0x70 ? 4 : code == 0x52 ? 1 : 0);
+  skip_value(in, code);
+  return std::nullopt;
+}
+
+std::size_t deliveries_named(FieldReader in) {
+  constexpr std::uint64_t disposition = 0x15;
+  in.bytes(1);
+  if (in.be<std::uint64_t>(in.be<std::uint8_t>() == small_ulong ? 1 : 8) != disposition) return 1;
+  in.bytes(2 * size_width(in.be<std::uint8_t>()));
+  skip_value(in, read_constructor(in));
+  const std::uint32_t first = read_uint(in).value_or(0), last = read_uint(in).value_or(first);
+  return std::size_t{last - first} + 1;
 }
 
 }  // namespace
@@ -47,11 +68,15 @@ bool is_header(std::string_view input) {
          input.starts_with(std::string_view{"AMQP\3\1\0\0", 8});
 }
 
-bool is_shallow(std::string_view input) {
-  FieldReader in{input};
-  std::size_t budget = 32768;
+bool is_shallow(std::string_view input) { return measure_performative(input).has_value(); }
+
+std::optional<Performative> measure_performative(std::string_view body) {
+  constexpr std::size_t values_max = 32768;
+  FieldReader in{body};
+  std::size_t budget = values_max;
   check_value(in, read_constructor(in), 32, budget);
-  return in.ok();
+  if (!in.ok()) return std::nullopt;
+  return Performative{body.size() - in.left(), values_max - budget, deliveries_named(FieldReader{body})};
 }
 
 std::optional<std::vector<Part>> split_sections(std::string_view message) {

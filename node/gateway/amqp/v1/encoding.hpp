@@ -16,6 +16,14 @@ namespace boato::gateway::amqp::v1 {
 // The input begins with a value of at most 32 levels.
 [[nodiscard]] bool is_shallow(std::string_view input);
 
+// The first value of a frame. A payload may follow it.
+struct Performative {
+  std::size_t bytes = 0, values = 0;
+  std::size_t deliveries = 1;  // that a disposition names
+};
+// Empty unless is_shallow().
+[[nodiscard]] std::optional<Performative> measure_performative(std::string_view body);
+
 enum class Section : std::uint8_t {
   header = 0x70,
   delivery_annotations,

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "node/gateway/amqp/caller.hpp"
+#include "node/gateway/amqp/v1/engine_memory.hpp"
 
 #include <proton/engine.h>
 
@@ -11,8 +12,10 @@ namespace boato::gateway::amqp::v1 {
 // A link as its endpoint sees it.
 struct LinkPort {
   Caller& caller;
+  EngineMemory& engine;
   pn_link_t* link = nullptr;
-  Loop::Task flush;  // sends what Proton has to send
+  Loop::Task flush;  // sends what Proton has to send, at the end of the iteration
+  Loop::Task flush_now;
   // Closes the link. The endpoint is destroyed a moment later, and must not use the link any more.
   std::function<void(const Refusal&)> fail;
 };
@@ -20,7 +23,8 @@ struct LinkPort {
 class Endpoint {
  public:
   virtual ~Endpoint() = default;
-  virtual void on_delivery(pn_delivery_t* delivery) = 0;
+  // `payload` is that of the transfer frame. Proton does not get it, because it never frees a buffer.
+  virtual void on_delivery(pn_delivery_t* delivery, std::string_view payload) = 0;
   // The link's credit, the session's window or the room in the socket may have changed.
   virtual void on_flow() {}
   virtual void on_second() {}

@@ -21,32 +21,33 @@ Inbound::Inbound(LinkPort port, std::optional<Address> address)
 }
 
 Inbound::~Inbound() {
-  port_.caller.incomplete_bytes -= input_.size();
+  static_cast<void>(take_input());
   if (const std::size_t lacking = poster_->cancel(); lacking > 0)
     port_.caller.broker.context.counts.drops["closed"] += lacking;
 }
 
 std::string Inbound::take_input() {
   port_.caller.incomplete_bytes -= input_.size();
+  port_.caller.memory.buffers.remove(input_.size());
   ++unsettled_;
   return std::exchange(input_, {});
 }
 
-void Inbound::on_delivery(pn_delivery_t* delivery) {
+void Inbound::on_delivery(pn_delivery_t* delivery, std::string_view payload) {
   if (!pn_delivery_readable(delivery)) return;
   Caller& caller = port_.caller;
   if (pn_delivery_aborted(delivery)) {
     static_cast<void>(take_input());
     return settle(delivery, 0);
   }
-  const std::size_t had = input_.size(), fresh = pn_delivery_pending(delivery);
+  const std::size_t had = input_.size(), fresh = payload.size();
   if (had + fresh > size_max(caller.broker))
     return port_.fail({AMQP_CONTENT_TOO_LARGE, "the message exceeds amqp.body_max"});
   if (caller.incomplete_bytes > had + caller.broker.limits.held_max)
     return port_.fail({AMQP_RESOURCE_ERROR, "too many incomplete messages"});
-  input_.resize(had + fresh);
+  input_ += payload;
   caller.incomplete_bytes += fresh;
-  pn_link_recv(port_.link, input_.data() + had, fresh);
+  caller.memory.buffers.add(fresh);
   if (pn_delivery_partial(delivery)) return;
   pn_link_advance(port_.link);
   post(delivery, take_input());

@@ -13,7 +13,7 @@ class Inbound final : public Endpoint, public std::enable_shared_from_this<Inbou
   Inbound(LinkPort port, std::optional<Address> address);
   ~Inbound() override;
 
-  void on_delivery(pn_delivery_t* delivery) override;
+  void on_delivery(pn_delivery_t* delivery, std::string_view payload) override;
 
   // The largest encoded message.
   [[nodiscard]] static std::size_t size_max(Broker& broker) {

@@ -31,8 +31,9 @@ Outbound::~Outbound() {
   Caller& caller = port_.caller;
   const Done done = caller.pending_done();
   feed_.close(done);
+  if (transfer_) caller.memory.buffers.remove(transfer_->encoded.size());
   for (const auto& [delivery, message] : unsettled_) {
-    caller.unacked_bytes -= weight_of(*message);
+    caller.memory.unacked.remove(weight_of(*message));
     message->requeue({}, done);
   }
   caller.broker.admin.end_consumer(store_->record(), caller.pending());
@@ -50,8 +51,8 @@ void Outbound::on_second() {
 
 std::size_t Outbound::room() const {
   const Caller& caller = port_.caller;
-  if (!unsettled_.empty() && caller.unacked_bytes >= caller.broker.limits.held_max) return 0;
-  return static_cast<std::size_t>(std::max(pn_link_credit(port_.link), 0));
+  if (!unsettled_.empty() && caller.memory.has_too_many_unacked()) return 0;
+  return static_cast<std::size_t>(std::max(pn_link_credit(port_.link) - (transfer_ ? 1 : 0), 0));
 }
 
 // Proton holds the messages for which the session's window has no room.
@@ -59,11 +60,11 @@ void Outbound::pump() {
   pump_due_ = false;
   if ((pn_link_state(port_.link) & PN_LOCAL_ACTIVE) == 0) return;
   const Broker& broker = port_.caller.broker;
-  while (!port_.caller.client().congested() &&
+  while (continue_transfer() && !port_.caller.client().congested() &&
          pn_session_outgoing_bytes(pn_link_session(port_.link)) < broker.limits.buffered_max) {
     const DeliveryPtr message = feed_.next(room()).first;
     if (!message) break;
-    send(message);
+    begin_transfer(message);
   }
   port_.flush();
   feed_.refill(room());
@@ -87,38 +88,57 @@ void Outbound::check_drained(int checks_left) {
               (!is_last || self.feed_.has_buffered() || self.sent_ != sent))
             return self.check_drained(self.sent_ != sent ? checks_left : std::max(checks_left - 1, 0));
           self.draining_ = false;
-          pn_link_drained(self.port_.link);
+          if (!self.transfer_) pn_link_drained(self.port_.link);
           self.on_flow();
         });
   }));
 }
 
-void Outbound::send(const DeliveryPtr& message) {
+void Outbound::begin_transfer(const DeliveryPtr& message) {
   std::string tag;
   put_number(tag, ++sent_);
-  pn_delivery_t* delivery = pn_delivery(port_.link, pn_dtag(tag.data(), tag.size()));
-  const std::string encoded = write_message(message->message(), message->earlier_tries());
-  pn_link_send(port_.link, encoded.data(), encoded.size());
+  transfer_ = Transfer{pn_delivery(port_.link, pn_dtag(tag.data(), tag.size())), message,
+                       write_message(message->message(), message->earlier_tries())};
+  port_.caller.memory.buffers.add(transfer_->encoded.size());
+}
+
+// Proton keeps the buffer of each delivery, so it gets a large message in pieces.
+bool Outbound::continue_transfer() {
+  constexpr std::size_t piece_bytes = std::size_t{16} << 10;
+  while (transfer_ && pn_delivery_pending(transfer_->delivery) == 0) {
+    const std::string_view piece = std::string_view{transfer_->encoded}.substr(transfer_->sent, piece_bytes);
+    port_.engine.on_buffered(transfer_->delivery, piece.size());
+    pn_link_send(port_.link, piece.data(), piece.size());
+    transfer_->sent += piece.size();
+    transfer_->sent < transfer_->encoded.size() ? port_.flush_now() : end_transfer();
+  }
+  return !transfer_;
+}
+
+void Outbound::end_transfer() {
+  const Transfer whole = *std::exchange(transfer_, std::nullopt);
+  port_.caller.memory.buffers.remove(whole.encoded.size());
   pn_link_advance(port_.link);
   ++port_.caller.broker.context.counts.messages_out;
   if (pn_link_snd_settle_mode(port_.link) == PN_SND_SETTLED) {
-    pn_delivery_settle(delivery);
+    pn_delivery_settle(whole.delivery);
     feed_.on_settled(consumer_);
-    return message->ack(port_.caller.pending_done());
+    return whole.message->ack(port_.caller.pending_done());
   }
-  port_.caller.unacked_bytes += weight_of(*message);
-  unsettled_.emplace(delivery, message);
+  port_.caller.memory.unacked.add(weight_of(*whole.message));
+  unsettled_.emplace(whole.delivery, whole.message);
+  on_delivery(whole.delivery, {});  // the outcome may have come before the last piece
 }
 
 // A client that has not settled the delivery yet learns when the quorum has its outcome.
-void Outbound::on_delivery(pn_delivery_t* delivery) {
+void Outbound::on_delivery(pn_delivery_t* delivery, std::string_view) {
   const std::uint64_t state = pn_delivery_remote_state(delivery);
   const bool is_settled = pn_delivery_settled(delivery);
   const auto entry = is_settled || (state >= PN_ACCEPTED && state <= PN_MODIFIED)
                          ? unsettled_.extract(delivery)
                          : decltype(unsettled_)::node_type{};
   if (!entry) return;
-  port_.caller.unacked_bytes -= weight_of(*entry.mapped());
+  port_.caller.memory.unacked.remove(weight_of(*entry.mapped()));
   feed_.on_settled(consumer_);
   settle(entry.mapped(), delivery,
          [=, weak = weak_from_this(), work = port_.caller.pending()](const Result<void>& decided) {

@@ -14,14 +14,24 @@ class Outbound final : public Endpoint, public std::enable_shared_from_this<Outb
   Outbound(LinkPort port, StorePtr store, const std::optional<Selector>& selector);
   ~Outbound() override;
 
-  void on_delivery(pn_delivery_t* delivery) override;
+  void on_delivery(pn_delivery_t* delivery, std::string_view payload) override;
   void on_flow() override;
   void on_second() override;
 
  private:
+  struct Transfer {
+    pn_delivery_t* delivery = nullptr;
+    DeliveryPtr message;
+    std::string encoded;
+    std::size_t sent = 0;
+  };
+
   [[nodiscard]] std::size_t room() const;
   void pump();
-  void send(const DeliveryPtr& message);
+  void begin_transfer(const DeliveryPtr& message);
+  // False: the rest must wait for the window of the session.
+  bool continue_transfer();
+  void end_transfer();
   void settle(const DeliveryPtr& message, pn_delivery_t* delivery, const Done& done);
   void check_drained(int checks_left);
 
@@ -29,6 +39,7 @@ class Outbound final : public Endpoint, public std::enable_shared_from_this<Outb
   const StorePtr store_;
   const ConsumerPtr consumer_ = std::make_shared<Consumer>();
   Feed feed_;
+  std::optional<Transfer> transfer_;
   std::map<pn_delivery_t*, DeliveryPtr> unsettled_;
   std::uint64_t sent_ = 0;
   bool pump_due_ = false, draining_ = false;

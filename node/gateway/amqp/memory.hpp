@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+// Counts the memory that connections hold besides their socket buffers.
+#pragma once
+
+#include "node/gateway/common/client.hpp"
+
+#include <set>
+#include <utility>
+
+namespace boato::gateway::amqp {
+
+class MemoryAccount;
+
+// All connections of the gateway.
+struct MemoryBudget {
+  std::size_t bytes_max = 0;
+  std::size_t state = 0, buffers = 0, unacked = 0;
+  std::set<const MemoryAccount*> accounts{};
+};
+
+// The bytes of one kind in one connection. They are also part of a total.
+class Meter {
+ public:
+  explicit Meter(std::size_t& total) : total_{total} {}
+  ~Meter() { total_ -= bytes_; }
+  Meter(const Meter&) = delete;
+  Meter& operator=(const Meter&) = delete;
+
+  void add(std::size_t size) {
+    bytes_ += size;
+    total_ += size;
+  }
+  void remove(std::size_t size) {
+    bytes_ -= size;
+    total_ -= size;
+  }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+ private:
+  std::size_t& total_;
+  std::size_t bytes_ = 0;
+};
+
+class MemoryAccount {
+ public:
+  MemoryAccount(MemoryBudget& budget, Client& client);
+  ~MemoryAccount() { budget_.accounts.erase(this); }
+  MemoryAccount(const MemoryAccount&) = delete;
+  MemoryAccount& operator=(const MemoryAccount&) = delete;
+
+  // Whether the state may grow by so many bytes.
+  [[nodiscard]] bool has_room_for(std::size_t size) const;
+  // The connection gets no further messages until it has acknowledged some.
+  [[nodiscard]] bool has_too_many_unacked() const;
+  // If all connections together exceed the budget, it closes those that hold the most.
+  void enforce_budget() const;
+
+  Meter state;    // channels, consumers, transactions, sessions and links
+  Meter buffers;  // incomplete messages, and Proton's deliveries
+  Meter unacked;
+
+ private:
+  void close_largest(Meter MemoryAccount::*kind, std::size_t excess) const;
+
+  MemoryBudget& budget_;
+  Client& client_;
+};
+
+}  // namespace boato::gateway::amqp
