@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/queue.hpp>
+#include <boato/queue_take.hpp>
 
 #include "node/host/api/calls.hpp"
 #include "node/host/api/queue_events.hpp"
@@ -75,6 +76,36 @@ ApiCall<Lease> get_call(std::shared_ptr<QueueHandle> queue, Duration within) {
   co_return std::move(*result);
 }
 
+// The acknowledgements, the credit and the count are submitted in one turn, so they share an operation.
+ApiCall<TakenMessage> take_call(std::shared_ptr<QueueHandle> queue, TakeOptions options) {
+  Host& host = *queue->peer().host;
+  const Time deadline = deadline_after(queue->peer(), options.within);
+  for (Lease& lease : options.finished) lease.ack(Lease::Done{});
+  if (options.expect_empty) {
+    const auto counted = co_await measure(*queue, options.within);
+    if (!counted) co_return counted.error();
+    if (counted->first.waiting == 0) co_return TakenMessage{};
+  }
+  const auto taker = std::make_shared<SingleTaker>();
+  if (!queue->submit(taker)) co_return queue->closed_error();
+  const bool may_wait = queue->options().keyed || queue->options().single_consumer;
+  auto measured = co_await measure(*queue, deadline - host.now());
+  // A peer without a session publishes its credit only with its second operation.
+  for (bool has_credit = false; measured && !taker->answered(); has_credit = true) {
+    if (measured->second == 0 && (measured->first.waiting == 0 || (may_wait && has_credit))) break;
+    if (measured->second > 0)
+      co_await host.calls().until([&] { return taker->answered(); }, host.now() + get_grace / 10);
+    measured = co_await measure(*queue, deadline - host.now());
+  }
+  std::optional<Result<Lease>> lease = taker->end();
+  queue->poke();
+  if (!measured) co_return measured.error();
+  if (!lease) co_return TakenMessage{};
+  if (!*lease) co_return lease->error();
+  QueueAccess::hand_out(**lease);
+  co_return TakenMessage{std::move(**lease), measured->first.waiting};
+}
+
 ApiCall<QueueInfo> info_call(std::shared_ptr<QueueHandle> queue, Duration within) {
   auto measured = co_await measure(*queue, within);
   if (!measured) co_return measured.error();
@@ -145,6 +176,12 @@ Result<Lease> Queue::get(Duration within) {
 void Queue::get_async(Duration within, Completion<Lease> done) {
   if (!handle_) return complete_at_once(done, empty_queue());
   start_call(handle_->peer(), get_call(handle_, within), std::move(done));
+}
+
+void take_async(const Queue& queue, TakeOptions options, Completion<TakenMessage> done) {
+  const std::shared_ptr<QueueHandle>& handle = QueueAccess::handle(queue);
+  if (!handle) return complete_at_once(done, empty_queue());
+  start_call(handle->peer(), take_call(handle, std::move(options)), std::move(done));
 }
 
 Result<QueueInfo> Queue::info(Duration within) const {
