@@ -28,6 +28,7 @@ boato_gateway(amqp
     publisher.cpp
     queue_admin.cpp
     queues.cpp
+    ranking.cpp
     records.cpp
     replicated_queue.cpp
     routes.cpp
@@ -43,4 +44,5 @@ boato_gateway(amqp
     v1/outbound.cpp
     v1/selection.cpp
     v1/terminus.cpp
+    warnings.cpp
   LINK PkgConfig::rabbitmq ${BOATO_PROTON} PkgConfig::sodium)

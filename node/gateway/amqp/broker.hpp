@@ -3,8 +3,10 @@
 #pragma once
 
 #include "node/gateway/amqp/dead_letters.hpp"
+#include "node/gateway/amqp/feed.hpp"
 #include "node/gateway/amqp/memory.hpp"
 #include "node/gateway/amqp/queue_admin.hpp"
+#include "node/gateway/amqp/warnings.hpp"
 
 namespace boato::gateway::amqp {
 
@@ -37,10 +39,21 @@ struct Broker {
   [[nodiscard]] std::shared_ptr<Poster> make_poster(Poster::Owner owner) {
     return std::make_shared<Poster>(context.loop, catalog, queues, std::move(owner));
   }
+  [[nodiscard]] Ranking::Priority effective_priority(const QueueRecord& queue, Ranking::Priority asked) {
+    if (!queue.arguments.single_consumer || asked == 0) return asked;
+    warnings.ignored("consumer priorities in a queue with x-single-active-consumer");
+    return 0;
+  }
+  // For a consumer that the census has counted.
+  [[nodiscard]] Feed::Options feed_options(const QueueRecord& queue) const {
+    return {limits.buffered_max, limits.held_max, queue.arguments.single_consumer, queue.arguments.drops_head,
+            census.ranking(queue.name)};
+  }
 
   Context& context;
   const Limits limits{context.settings};
   MemoryBudget memory{context.settings.number("gateway.memory_max")};
+  Warnings warnings{context.log};
   Catalog catalog;
   Exchanges exchanges{catalog};
   Queues queues{context, catalog};

@@ -15,6 +15,14 @@ std::uint32_t as_count(std::uint64_t count) {
 Verdict refusal_verdict(amqp_boolean_t requeue) { return requeue != 0 ? Verdict::requeue : Verdict::reject; }
 Refusal not_offered(const std::string& what) { return {AMQP_NOT_IMPLEMENTED, what + " not offered"}; }
 
+Done as_part_of_commit(const Reply<>& reply) {
+  return [reply](const Result<void>& result) {
+    reply(result ? Outcome<>{}
+                 : Refusal{AMQP_PRECONDITION_FAILED,
+                           "partial tx completion: " + refusal_for(result.error()).text});
+  };
+}
+
 std::map<std::string, std::string> comparable_arguments(const amqp_table_t& table) {
   std::map<std::string, std::string> arguments;
   for (const amqp_table_entry_t& argument : entries_of(table))
@@ -153,10 +161,7 @@ void Channel::dispatch(const Method& method) {
     case AMQP_QUEUE_UNBIND_METHOD: return unbind(method.as<amqp_queue_unbind_t>());
     case AMQP_QUEUE_PURGE_METHOD: return purge(method.as<amqp_queue_purge_t>());
     case AMQP_QUEUE_DELETE_METHOD: return delete_queue(method.as<amqp_queue_delete_t>());
-    case AMQP_CONFIRM_SELECT_METHOD:
-      publisher_->select_confirms();
-      return answer(AMQP_CONFIRM_SELECT_OK_METHOD, amqp_confirm_select_ok_t{},
-                    method.as<amqp_confirm_select_t>().nowait != 0);
+    case AMQP_CONFIRM_SELECT_METHOD: return select_confirms(method.as<amqp_confirm_select_t>().nowait != 0);
     case AMQP_ACCESS_REQUEST_METHOD:
       return answer(AMQP_ACCESS_REQUEST_OK_METHOD, amqp_access_request_ok_t{1});
     case AMQP_CHANNEL_FLOW_METHOD:
@@ -167,9 +172,9 @@ void Channel::dispatch(const Method& method) {
     case AMQP_CHANNEL_OPEN_METHOD: return fail({AMQP_CHANNEL_ERROR, "the channel is open already"});
     case AMQP_EXCHANGE_BIND_METHOD: return bind(method.as<amqp_exchange_bind_t>());
     case AMQP_EXCHANGE_UNBIND_METHOD: return unbind(method.as<amqp_exchange_unbind_t>());
-    case AMQP_TX_SELECT_METHOD:
-    case AMQP_TX_COMMIT_METHOD:
-    case AMQP_TX_ROLLBACK_METHOD: return fail(not_offered("transactions are"));
+    case AMQP_TX_SELECT_METHOD: return select_transactions();
+    case AMQP_TX_COMMIT_METHOD: return end_transaction(true);
+    case AMQP_TX_ROLLBACK_METHOD: return end_transaction(false);
     default: return fail({AMQP_COMMAND_INVALID, std::string{"unexpected "} + amqp_method_name(method.id)});
   }
 }
@@ -182,6 +187,37 @@ void Channel::close() {
   });
 }
 
+void Channel::select_confirms(bool nowait) {
+  if (publisher_->is_transactional())
+    return fail({AMQP_PRECONDITION_FAILED, "cannot switch from tx to confirm mode"});
+  publisher_->select_confirms();
+  answer(AMQP_CONFIRM_SELECT_OK_METHOD, amqp_confirm_select_ok_t{}, nowait);
+}
+
+void Channel::select_transactions() {
+  if (publisher_->is_confirming())
+    return fail({AMQP_PRECONDITION_FAILED, "cannot switch from confirm to tx mode"});
+  publisher_->select_transactions();
+  consumers_->select_transactions();
+  answer(AMQP_TX_SELECT_OK_METHOD, amqp_tx_select_ok_t{});
+}
+
+// The acknowledgements follow the publishes, so a failure cannot lose both a task and its result.
+void Channel::end_transaction(bool commits) {
+  if (!publisher_->is_transactional())
+    return fail({AMQP_PRECONDITION_FAILED, "channel is not transactional"});
+  if (!commits) {
+    publisher_->rollback();
+    consumers_->rollback();
+    return answer(AMQP_TX_ROLLBACK_OK_METHOD, amqp_tx_rollback_ok_t{});
+  }
+  const Done settled =
+      as_part_of_commit(answer_when_done<amqp_tx_commit_ok_t>(AMQP_TX_COMMIT_OK_METHOD, false));
+  const Done published =
+      as_part_of_commit(step<void>([settled](Channel& self) { self.consumers_->commit(settled); }));
+  begin([published](Channel& self) { self.publisher_->commit(published); });
+}
+
 void Channel::declare_exchange(const amqp_exchange_declare_t& declare) {
   if (!passes(link_.check_exchange(Right::any, scoped(declare.exchange)))) return;
   std::optional<ExchangeRecord> wanted;
@@ -189,6 +225,7 @@ void Channel::declare_exchange(const amqp_exchange_declare_t& declare) {
     const auto read = read_exchange(declare);
     if (!passes(read)) return;
     wanted = *read;
+    broker_.warnings.check_arguments("exchange", declare.arguments);
     if (read->alternate && !passes(link_.check_exchange(Right::write, link_.host().scoped(*read->alternate))))
       return;
   }
@@ -227,9 +264,10 @@ void Channel::declare_queue(const amqp_queue_declare_t& declare) {
   QueueRecord wanted{is_unnamed ? link_.new_queue_name() : scoped(declare.queue), 0, declare.durable != 0,
                      declare.auto_delete != 0, *arguments};
   wanted.counts_deliveries = counts_deliveries(declare.arguments);
-  if (declare.exclusive != 0 || (is_unnamed && !wanted.durable)) wanted.owner = broker_.catalog.self();
+  if (declare.exclusive != 0) wanted.owner = broker_.catalog.self();
   if (declare.exclusive != 0) wanted.exclusive_to = link_.id;
   if (!passes(link_.check_queue(Right::any, wanted.name))) return;
+  broker_.warnings.check_arguments("queue", declare.arguments);
   // Without a key of its own, the default exchange gives a dead letter to the queue that its first key names.
   if (arguments->dead_exchange &&
       !passes(link_.check_publishing(*arguments->dead_exchange, arguments->dead_key.value_or("any queue"))))
@@ -340,10 +378,15 @@ void Channel::consume(const amqp_basic_consume_t& request) {
   if (!name) return;
   if (find_field(request.arguments, "x-stream-offset") != nullptr)
     return fail({AMQP_PRECONDITION_FAILED, "the consumer argument 'x-stream-offset' is not offered"});
+  broker_.warnings.check_arguments("consumer", request.arguments);
+  const amqp_field_value_t* priority = find_field(request.arguments, "x-priority");
   const Subscribe wanted{
       *name,
       request.consumer_tag.len > 0 ? copy(request.consumer_tag) : "amq.ctag-" + std::to_string(random_id()),
-      request.no_ack != 0, request.exclusive != 0, request.nowait != 0};
+      request.no_ack != 0,
+      request.exclusive != 0,
+      request.nowait != 0,
+      priority ? integer_of(*priority).value_or(0) : 0};
   if (for_replies) return subscribe_to_replies(wanted);
   if (consumers_->size() < consumers_max) return subscribe(wanted);
   if (wanted.nowait || held_back_)
@@ -369,17 +412,23 @@ void Channel::subscribe(const Subscribe& request) {
     return fail({AMQP_NOT_ALLOWED, named("attempt to reuse consumer tag", request.tag)});
   with_store(request.queue, [request](Channel& self, const StorePtr& store) {
     self.subscribing_ = store;
-    const auto counted = [request, queue = store->record(), weak = self.weak_from_this(),
+    const Ranking::Priority priority = self.broker_.effective_priority(store->record(), request.priority);
+    const auto counted = [request, priority, queue = store->record(), weak = self.weak_from_this(),
                           &broker = self.broker_](const Outcome<>& added) {
       const auto channel = weak.lock();
       if (!channel || channel->state_ != State::open)
         return added ? broker.admin.end_consumer(queue, nullptr) : void();
       if (!channel->passes(added)) return;
-      channel->consumers_->add(request.tag, std::exchange(channel->subscribing_, nullptr), request.no_ack);
-      channel->answer(AMQP_BASIC_CONSUME_OK_METHOD, amqp_basic_consume_ok_t{raw(request.tag)},
-                      request.nowait);
+      channel->consumers_->add(
+          {request.tag, std::exchange(channel->subscribing_, nullptr), request.no_ack, 0, priority},
+          [request, owner = channel.get()] {
+            owner->answer(AMQP_BASIC_CONSUME_OK_METHOD, amqp_basic_consume_ok_t{raw(request.tag)},
+                          request.nowait);
+          });
     };
-    self.broker_.census.add(store->record(), request.exclusive, counted);
+    self.broker_.census.add(store->record(),
+                            {request.exclusive, priority, self.consumers_->asks_in_batches(request.no_ack)},
+                            counted);
   });
 }
 
@@ -398,13 +447,17 @@ void Channel::get(const amqp_basic_get_t& request) {
   const auto reply = step<Taken>([no_ack = request.no_ack != 0](Channel& self, const Taken& taken) {
     self.consumers_->hand_over(taken, no_ack, [&self] { self.hold_.reset(); });
   });
-  if (const auto name = queue_name(request.queue, Right::read))
-    with_store(*name, [reply](Channel&, const StorePtr& store) { store->get(reply); });
+  const auto name = queue_name(request.queue, Right::read);
+  if (!name) return;
+  link_.send_late_acks(*name);
+  with_store(*name, [reply](Channel& self, const StorePtr& store) {
+    store->get(self.link_.take_late_acks(), reply);
+  });
 }
 
 void Channel::recover(bool requeue, bool nowait) {
   if (!requeue) return fail(not_offered("basic.recover with requeue=false is"));
-  settle(0, true, Verdict::requeue);
+  consumers_->recover();
   answer(AMQP_BASIC_RECOVER_OK_METHOD, amqp_basic_recover_ok_t{}, nowait);
 }
 

@@ -31,6 +31,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   struct Subscribe {
     std::string queue, tag;
     bool no_ack = false, exclusive = false, nowait = false;
+    Ranking::Priority priority = 0;
   };
 
   void fail(const Refusal& why);
@@ -54,6 +55,9 @@ class Channel : public std::enable_shared_from_this<Channel> {
 
   void dispatch(const Method& method);
   void close();
+  void select_confirms(bool nowait);
+  void select_transactions();
+  void end_transaction(bool commits);
   void declare_exchange(const amqp_exchange_declare_t& declare);
   void delete_exchange(const amqp_exchange_delete_t& request);
   void declare_queue(const amqp_queue_declare_t& declare);

@@ -117,6 +117,7 @@ Outcome<Method> decode_method(Pool& pool, std::string_view payload) {
   const auto id = reader.be<amqp_method_number_t>();
   if (!has_safe_table(reader, layout_of(id)))
     return Refusal{AMQP_SYNTAX_ERROR, "a method is malformed, or has a table with more than 8 levels"};
+  if (id == update_secret_method) return Method{id};
   if (amqp_method_name(id) == nullptr)
     return Refusal{AMQP_NOT_IMPLEMENTED,
                    "unknown method " + std::to_string(id >> 16) + '.' + std::to_string(id & 0xffff)};

@@ -15,6 +15,8 @@ namespace boato::gateway::amqp {
 constexpr std::string_view protocol_header{"AMQP\0\0\x09\x01", 8};
 constexpr std::size_t frame_overhead = 8, short_string_max = 255;
 constexpr int table_depth_max = 8;
+// librabbitmq does not know connection.update-secret and its answer. A Method has no fields for them.
+constexpr amqp_method_number_t update_secret_method = 0x000A0046, update_secret_ok_method = 0x000A0047;
 
 [[nodiscard]] inline std::string_view view(amqp_bytes_t data) {
   return {static_cast<const char*>(data.bytes), data.len};

@@ -15,18 +15,35 @@ void Consumers::set_prefetch(std::uint16_t count, bool whole_channel) {
   wake();
 }
 
-void Consumers::add(const std::string& tag, const StorePtr& store, bool no_ack) {
-  const Limits& limits = port_.link.broker.limits;
+bool Consumers::asks_in_batches(bool no_ack) const {
+  const auto is_large = [](std::size_t prefetch) {
+    return prefetch == 0 || prefetch > Feed::standing_window_max;
+  };
+  return no_ack || (is_large(consumer_prefetch_) && is_large(channel_prefetch_));
+}
+
+void Consumers::add(Consumer consumer, std::function<void()> started) {
+  const std::string tag = consumer.tag;
+  const StorePtr store = consumer.store;
   std::shared_ptr<Feed>& feed = feeds_[store.get()];
   port_.link.memory.state.add(consumer_footprint(tag) + (feed ? 0 : feed_footprint));
-  if (!feed)
-    feed = std::make_shared<Feed>(
-        [store](const TapOptions& options) { return store->tap(options); },
-        Feed::Options{limits.buffered_max, limits.held_max, store->record().arguments.single_consumer},
-        [this] { wake(); }, [this, key = store.get()] { revoke(key); });
-  feed->add(consumers_[tag] = std::make_shared<Consumer>(
-                Consumer{tag, store, no_ack, no_ack ? 0U : consumer_prefetch_, feed}));
+  const bool is_first = !feed;
+  if (is_first)
+    feed = std::make_shared<Feed>([store](const TapOptions& options) { return store->tap(options); },
+                                  port_.link.broker.feed_options(store->record()), [this] { wake(); },
+                                  [this, key = store.get()] { revoke(key); });
+  consumer.prefetch = consumer.no_ack ? 0U : consumer_prefetch_;
+  consumer.feed = feed;
+  feed->add(consumers_[tag] = std::make_shared<Consumer>(std::move(consumer)));
   feed->refill(room());
+  starting_ = feed.get();
+  on_started_ = std::move(started);
+  is_first ? store->await_limits(while_alive(this, [](Consumers& self) { self.end_start(); })) : end_start();
+}
+
+void Consumers::end_start() {
+  starting_ = nullptr;
+  if (on_started_ && !stopped_) std::exchange(on_started_, nullptr)();
   wake();
 }
 
@@ -53,6 +70,7 @@ void Consumers::revoke(const QueueStore* store) {
   for (const auto& [tag, consumer] : consumers_)
     if (consumer->store.get() == store) tags.push_back(tag);
   if (tags.empty()) return;
+  end_start();
   if (!port_.link.hears_cancel)
     return port_.fail({AMQP_NOT_FOUND, named("queue", store->record().name) + " was deleted"});
   for (const std::string& tag : tags) {
@@ -73,9 +91,9 @@ void Consumers::wake() {
 }
 
 std::size_t Consumers::room() const {
-  if (!unacked_.empty() && port_.link.memory.has_too_many_unacked()) return 0;
+  if (prefetched_ > 0 && port_.link.memory.has_too_many_unacked()) return 0;
   if (channel_prefetch_ == 0) return Feed::unlimited;
-  return channel_prefetch_ - std::min<std::size_t>(channel_prefetch_, unacked_.size());
+  return channel_prefetch_ - std::min<std::size_t>(channel_prefetch_, prefetched_);
 }
 
 void Consumers::pump() {
@@ -130,6 +148,7 @@ bool Consumers::serve_passed_over() {
 }
 
 bool Consumers::serve(Feed& feed) {
+  if (&feed == starting_) return false;
   auto turn = feed.next(room());
   if (!turn.first) return false;
   const auto send = [this, name = turn.second->tag](std::uint64_t tag, bool redelivered,
@@ -169,11 +188,13 @@ void Consumers::deliver(Unacked unacked, bool no_ack, const Send& send,
   Delivery& delivery = *unacked.delivery;
   const bool redelivered = delivery.earlier_tries() > 0;
   Message content = delivery.message();
+  if (delivery.queue().arguments.keeps_keys()) take_hidden_keys(content);
   if (redelivered && delivery.queue().counts_deliveries)
     set_delivery_count(content, delivery.earlier_tries());
   if (!no_ack) {
     ++counts.messages_out;
     port_.link.memory.unacked.add(weight_of(delivery));
+    if (unacked.consumer) ++prefetched_;
     unacked_.emplace_hint(unacked_.end(), ++last_tag_, std::move(unacked));
     return send(last_tag_, redelivered, content);
   }
@@ -202,17 +223,51 @@ Outcome<> Consumers::settle(std::uint64_t tag, bool multiple, Verdict verdict) {
     return Refusal{AMQP_PRECONDITION_FAILED, "unknown delivery tag " + std::to_string(tag)};
   const auto end = all ? unacked_.end() : std::next(last);
   const Done done = port_.link.pending_done();
-  for (auto at = multiple ? unacked_.begin() : last; at != end; at = unacked_.erase(at))
-    settle(at->second, verdict, done);
+  for (auto at = multiple ? unacked_.begin() : last; at != end;) {
+    auto entry = unacked_.extract(at++);
+    if (transactional_) {
+      uncommitted_.emplace_back(std::move(entry), verdict);
+    } else if (verdict == Verdict::ack && !entry.mapped().consumer) {
+      forget(entry.mapped());
+      port_.link.ack_later(entry.mapped().delivery);
+    } else {
+      settle(entry.mapped(), verdict, done);
+    }
+  }
   wake();
   return {};
 }
 
+void Consumers::recover() {
+  const Done done = port_.link.pending_done();
+  for (const auto& [tag, unacked] : std::exchange(unacked_, {})) settle(unacked, Verdict::requeue, done);
+  wake();
+}
+
+// A message whose queue was deleted needs no verdict.
+void Consumers::commit(const Done& done) {
+  const auto verdicts = std::exchange(uncommitted_, {});
+  const Done each = [count = after_all(verdicts.size(), done)](const Result<void>& settled) {
+    count(settled || settled.error().code == Errc::no_such ? Result<void>{} : settled);
+  };
+  for (const auto& [entry, verdict] : verdicts) settle(entry.mapped(), verdict, each);
+  wake();
+}
+
+void Consumers::rollback() {
+  for (auto& [entry, verdict] : std::exchange(uncommitted_, {})) unacked_.insert(std::move(entry));
+}
+
+void Consumers::forget(const Unacked& unacked) {
+  port_.link.memory.unacked.remove(weight_of(*unacked.delivery));
+  if (!unacked.consumer) return;
+  --prefetched_;
+  if (const auto feed = unacked.consumer->feed.lock()) feed->on_settled(unacked.consumer);
+}
+
 void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done) {
   const DeliveryPtr& delivery = unacked.delivery;
-  port_.link.memory.unacked.remove(weight_of(*delivery));
-  if (const auto feed = unacked.consumer ? unacked.consumer->feed.lock() : nullptr)
-    feed->on_settled(unacked.consumer);
+  forget(unacked);
   if (verdict == Verdict::requeue) return delivery->requeue({}, done);
   if (verdict == Verdict::ack) return delivery->ack(done);
   port_.link.broker.dead_letters.reject(delivery, done);
@@ -220,7 +275,8 @@ void Consumers::settle(const Unacked& unacked, Verdict verdict, const Done& done
 
 void Consumers::cancel_all() {
   while (!consumers_.empty()) cancel(std::string{consumers_.begin()->first});
-  static_cast<void>(settle(0, true, Verdict::requeue));
+  rollback();
+  recover();
 }
 
 void Consumers::stop() {

@@ -39,12 +39,20 @@ DeadLetters::DeadLetters(Context& context, Catalog& catalog, Queues& queues)
 }
 
 void DeadLetters::post(const QueueRecord& source, Message message, const Death& death, const Done& done) {
-  std::string key = source.arguments.dead_key.value_or(message.routing_key);
+  const QueueArguments& arguments = source.arguments;
+  std::vector<std::string> keys;
+  if (arguments.keeps_keys()) keys = take_hidden_keys(message);
+  Death last = death;
+  // A limit of 0 acts as a time to live.
+  if (last.reason == "expired" && arguments.has_no_room_for(message.body.size())) last.reason = "maxlen";
   Message letter =
-      dead_letter_of(std::move(message), death, source.arguments.dead_exchange.value_or(""), std::move(key));
+      dead_letter_of(std::move(message), last, arguments.dead_exchange.value_or(""), arguments.dead_key);
   waiting_bytes_ += letter.size();
-  waiting_.push_back(
-      {{.host = VirtualHost::of(source.name), .message = std::move(letter), .is_dead_letter = true}, done});
+  waiting_.push_back({{.host = VirtualHost::of(source.name),
+                       .message = std::move(letter),
+                       .further_keys = std::move(keys),
+                       .is_dead_letter = true},
+                      done});
   context_.loop.defer([this] { post_next(); });
 }
 

@@ -77,7 +77,8 @@ void Exchanges::remove(const std::string& name, bool if_unused, const Reply<>& r
     for (const Binding* binding : catalog_.routes().of_exchange(existing->id))
       if (if_unused && catalog_.is_current(*binding))
         return reply(Refusal{AMQP_PRECONDITION_FAILED, named("exchange", name) + " is in use"});
-    write({catalog_.erasure(exchange_kind + name)}, reply, [=, this] { remove(name, if_unused, reply); });
+    write({catalog_.erasure(exchange_kind + name)}, then_sweep(reply),
+          [=, this] { remove(name, if_unused, reply); });
   });
 }
 
@@ -140,7 +141,12 @@ void Exchanges::sweep(const Reply<>& reply) {
     orphans.push_back(binding);
     size += key_of(*binding).size();
   }
-  erase_bindings(orphans, reply, [reply] { reply({}); });
+  erase_bindings(orphans, reply, [this, reply] { sweep(reply); });
+}
+
+// The bindings to a deleted exchange may have been the last ones of their sources.
+Reply<> Exchanges::then_sweep(const Reply<>& reply) {
+  return [this, reply](const Outcome<>& deleted) { deleted ? sweep(reply) : reply(deleted); };
 }
 
 // An auto-delete exchange goes with its last binding.
@@ -155,7 +161,7 @@ void Exchanges::erase_bindings(const std::vector<const Binding*>& bindings, cons
     if (!left.contains(exchange->id)) left[exchange->id] = catalog_.routes().of_exchange(exchange->id).size();
     if (--left[exchange->id] == 0) changes.push_back(catalog_.erasure(exchange_kind + binding->exchange));
   }
-  write(changes, reply, again);
+  write(changes, changes.size() > bindings.size() ? then_sweep(reply) : reply, again);
 }
 
 }  // namespace boato::gateway::amqp

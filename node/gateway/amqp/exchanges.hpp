@@ -21,6 +21,7 @@ class Exchanges {
   void sweep(const Reply<>& reply);
 
  private:
+  [[nodiscard]] Reply<> then_sweep(const Reply<>& reply);
   void after_refresh(const Reply<>& reply, const std::function<void()>& step);
   // If a condition fails, it calls `again`.
   void write(const std::vector<TableChange>& changes, const Reply<>& reply,

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/expiry.hpp"
 
-#include "node/gateway/common/fields.hpp"
-
 namespace boato::gateway::amqp {
 namespace {
 
@@ -19,7 +17,7 @@ Expiry::Expiry(Loop& loop, Catalog& catalog, const Census& census)
     : loop_{loop}, catalog_{catalog}, census_{census} {
   catalog_.table().watch([this](const std::string& key, const TableEntry*) {
     if (key.starts_with(consumers_kind)) {
-      const auto at = times_.find(std::string{FieldReader{std::string_view{key}.substr(1)}.field()});
+      const auto at = times_.find(queue_of_consumers(key));
       if (at != times_.end()) at->second.consumed = Clock::now();
     } else if (key.starts_with(use_kind) || key.starts_with(queue_kind)) {
       const QueueRecord* queue = catalog_.queue(key.substr(1));

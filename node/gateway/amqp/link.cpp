@@ -27,6 +27,22 @@ void Link::fail(const Refusal& why, amqp_method_number_t method) {
   client().close(text);
 }
 
+void Link::ack_later(const DeliveryPtr& delivery) {
+  late_acks_.push_back(delivery);
+  if (!ack_timer_)
+    ack_timer_ = broker.context.loop.after(std::chrono::milliseconds{5}, [this] { send_late_acks(); });
+}
+
+void Link::send_late_acks(std::string_view except) {
+  for (const DeliveryPtr& delivery : take_late_acks())
+    delivery->queue().name == except ? ack_later(delivery) : delivery->ack(pending_done());
+}
+
+std::vector<DeliveryPtr> Link::take_late_acks() {
+  ack_timer_.reset();
+  return std::exchange(late_acks_, {});
+}
+
 void Link::set_blocked(bool blocked) {
   if (std::exchange(blocked_, blocked) == blocked || !hears_blocked) return;
   if (blocked)

@@ -21,6 +21,11 @@ class Link : public Caller {
   // Tells a client that understands it that its publishes wait.
   void set_blocked(bool blocked);
   [[nodiscard]] bool blocked() const { return blocked_; }
+  // The acknowledgement of a message from basic.get waits a moment, to share a round with the next basic.get.
+  void ack_later(const DeliveryPtr& delivery);
+  // Those of the named queue go on waiting.
+  void send_late_acks(std::string_view except = {});
+  [[nodiscard]] std::vector<DeliveryPtr> take_late_acks();
   // True once after each output.
   [[nodiscard]] bool take_activity() { return std::exchange(has_sent_, false); }
 
@@ -33,6 +38,8 @@ class Link : public Caller {
   void send_frames(std::uint16_t channel, amqp_method_number_t method, void* fields, const Message* content);
 
   bool blocked_ = false, has_sent_ = false;
+  std::vector<DeliveryPtr> late_acks_;
+  Loop::Handle ack_timer_;
 };
 
 // A channel as its parts see it.

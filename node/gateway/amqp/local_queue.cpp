@@ -29,6 +29,10 @@ class LocalQueue::Outlet final : public Tap {
     return !paused_ && unsettled < limits_.window && delivered < limits_.count.value_or(UINT64_MAX);
   }
 
+  [[nodiscard]] std::uint64_t credit() const {
+    return paused_ ? 0 : limits_.window - std::min<std::uint64_t>(limits_.window, unsettled);
+  }
+
   const TapOptions options;
   std::uint64_t unsettled = 0, delivered = 0;
 
@@ -89,21 +93,34 @@ Result<void> LocalQueue::put(const Message& message, const Done& done) {
                         waiting_bytes_ + message.body.size() > arguments.max_bytes.value_or(UINT64_MAX);
   if ((at_limit && !arguments.drops_head) || bytes_ >= host_.bytes_max / 4 || *host_.bytes >= host_.bytes_max)
     return Error{Errc::queue_full, named("queue", record().name) + " is full"};
-  const std::uint64_t priority =
-      arguments.max_priority ? std::min<std::uint64_t>(priority_of(message), *arguments.max_priority) : 0;
-  Entry& entry =
-      waiting_.emplace_hint(waiting_.end(), (UINT8_MAX - priority) << 56 | ++arrivals_, Entry{message})
-          ->second;
-  waiting_bytes_ += message.body.size();
-  // A consumer that is ready still gets a message whose time to live is 0.
-  if (const auto ttl = ttl_of(message))
-    entry.expires = std::chrono::steady_clock::now() + std::max<Duration>(*ttl, std::chrono::milliseconds{5});
   ++unsettled_;
   bytes_ += size;
   *host_.bytes += size;
-  schedule();
+  Entry entry{message};
+  if (const auto ttl = ttl_of(message)) {
+    entry.is_immediate = *ttl == Duration{0};
+    entry.expires =
+        std::chrono::steady_clock::now() +
+        (entry.is_immediate ? batch_grace : std::max<Duration>(*ttl, std::chrono::milliseconds{5}));
+  }
+  if (entry.is_immediate && !has_spare_credit()) {
+    bury(std::move(entry), "expired");
+  } else {
+    const std::uint64_t priority =
+        arguments.max_priority ? std::min<std::uint64_t>(priority_of(message), *arguments.max_priority) : 0;
+    waiting_.emplace_hint(waiting_.end(), (UINT8_MAX - priority) << 56 | ++arrivals_, std::move(entry));
+    waiting_bytes_ += message.body.size();
+    schedule();
+  }
   done({});
   return {};
+}
+
+bool LocalQueue::has_spare_credit() const {
+  std::uint64_t credit = 0;
+  for (const auto& weak : outlets_)
+    if (const auto outlet = weak.lock()) credit += outlet->credit();
+  return credit > waiting_.size();
 }
 
 void LocalQueue::forget(const Entry& entry) {
@@ -119,6 +136,8 @@ void LocalQueue::bury(Entry entry, std::string_view reason) {
 
 void LocalQueue::give_back(Entries::node_type entry) {
   if (closed_) return forget(entry.mapped());
+  if (entry.mapped().is_immediate && entry.mapped().tries > 0)
+    return bury(std::move(entry.mapped()), "expired");
   if (entry.mapped().tries > record().arguments.delivery_limit.value_or(UINT64_MAX))
     return bury(std::move(entry.mapped()), "delivery_limit");
   waiting_bytes_ += entry.mapped().message.body.size();
@@ -130,10 +149,14 @@ LocalQueue::Entries::node_type LocalQueue::take_first() {
   return waiting_.extract(waiting_.begin());
 }
 
+// A limit of 0 acts as a time to live.
 void LocalQueue::drop_excess() {
   const QueueArguments& arguments = record().arguments;
-  while (arguments.drops_head && (waiting_.size() > arguments.max_length.value_or(UINT64_MAX) ||
-                                  waiting_bytes_ > arguments.max_bytes.value_or(UINT64_MAX)))
+  const auto exceeds = [](std::uint64_t size, std::optional<std::uint64_t> limit) {
+    return limit > 0U && size > limit;
+  };
+  while (arguments.drops_head &&
+         (exceeds(waiting_.size(), arguments.max_length) || exceeds(waiting_bytes_, arguments.max_bytes)))
     bury(std::move(take_first().mapped()), "maxlen");
 }
 
@@ -187,11 +210,12 @@ std::shared_ptr<Tap> LocalQueue::tap(const TapOptions& options) {
   return outlet;
 }
 
-void LocalQueue::get(const Reply<Taken>& reply) {
+void LocalQueue::get(const std::vector<DeliveryPtr>& finished, const Reply<Taken>& reply) {
+  for (const DeliveryPtr& delivery : finished) delivery->ack([](const Result<void>&) {});
   expire();
   drop_excess();
   schedule();
-  if (waiting_.empty()) return reply(Taken{});
+  if (waiting_.empty() || waiting_.begin()->second.is_immediate) return reply(Taken{});
   reply(Taken{std::make_shared<Held>(shared_from_this(), std::weak_ptr<Outlet>{}), waiting_.size()});
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// An exclusive or server-named queue. Its messages are in the memory of this gateway.
+// An exclusive queue. Its messages are in the memory of this gateway.
 #pragma once
 
 #include "node/gateway/amqp/store.hpp"
@@ -28,7 +28,7 @@ class LocalQueue final : public QueueStore, public std::enable_shared_from_this<
   [[nodiscard]] bool is_deleted() const override { return closed_; }
   Result<void> put(const Message& message, const Done& done) override;
   [[nodiscard]] std::shared_ptr<Tap> tap(const TapOptions& options) override;
-  void get(const Reply<Taken>& reply) override;
+  void get(const std::vector<DeliveryPtr>& finished, const Reply<Taken>& reply) override;
   void count(const Reply<std::uint64_t>& reply) override;
   void purge(const Reply<std::uint64_t>& reply) override;
 
@@ -38,17 +38,21 @@ class LocalQueue final : public QueueStore, public std::enable_shared_from_this<
     Message message;
     TimePoint expires = TimePoint::max();
     std::uint64_t tries = 0;
+    bool is_immediate = false;  // its time to live is 0
   };
   using Entries = std::map<std::uint64_t, Entry>;  // by falling priority, then by arrival
   class Outlet;
   class Held;
 
+  // A consumer has credit for one more message than those that wait.
+  [[nodiscard]] bool has_spare_credit() const;
   void schedule();
   void dispatch();
   void expire();
   void drop_excess();
   Entries::node_type take_first();
   void give_back(Entries::node_type entry);
+
   void forget(const Entry& entry);
   void bury(Entry entry, std::string_view reason);
 

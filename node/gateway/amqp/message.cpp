@@ -155,11 +155,28 @@ bool read_envelope(std::string_view metadata, Message& message) {
   return true;
 }
 
+std::span<const amqp_field_value_t> array_in(const amqp_table_t& headers, std::string_view name) {
+  const amqp_field_value_t* field = find_field(headers, name);
+  if (field == nullptr || field->kind != 'A') return {};
+  return {field->value.array.entries, static_cast<std::size_t>(field->value.array.num_entries)};
+}
+
 // The entries of x-death, the newest first.
 std::span<const amqp_field_value_t> deaths_in(const amqp_table_t& headers) {
-  const amqp_field_value_t* deaths = find_field(headers, "x-death");
-  if (deaths == nullptr || deaths->kind != 'A') return {};
-  return {deaths->value.array.entries, static_cast<std::size_t>(deaths->value.array.num_entries)};
+  return array_in(headers, "x-death");
+}
+
+// Without a value, it removes the header.
+void set_header(Message& message, std::string_view name, const std::optional<amqp_field_value_t>& value) {
+  Pool pool;
+  Properties properties = decode_properties(pool, message.properties).value_or(Properties{});
+  std::vector<amqp_table_entry_t> headers;
+  if (value) headers.push_back({raw(name), *value});
+  for (const amqp_table_entry_t& header : entries_of(properties.headers))
+    if (view(header.key) != name) headers.push_back(header);
+  properties.headers = table_of(headers);
+  properties._flags |= AMQP_BASIC_HEADERS_FLAG;
+  message.properties = encode_properties(properties);
 }
 
 amqp_field_value_t field_in(const amqp_field_value_t& death, std::string_view name) {
@@ -243,26 +260,38 @@ std::uint8_t priority_of(const Message& message) {
   return decode_properties(pool, message.properties).value_or(Properties{}).priority;
 }
 
-void set_delivery_count(Message& message, std::uint64_t count) {
-  constexpr std::string_view name = "x-delivery-count";
+bool expires_at_once(const Event& event) { return text_attribute(event, "amqp_expiration") == "0"; }
+
+void hide_keys(Message& message, const std::vector<std::string>& keys) {
+  std::vector<amqp_field_value_t> fields(keys.size());
+  std::ranges::transform(keys, fields.begin(), string_field);
+  set_header(message, "BCC", array_field(fields));
+}
+
+std::vector<std::string> take_hidden_keys(Message& message) {
   Pool pool;
-  Properties properties = decode_properties(pool, message.properties).value_or(Properties{});
-  std::vector<amqp_table_entry_t> headers{{raw(name), integer_field(static_cast<std::int64_t>(count))}};
-  for (const amqp_table_entry_t& header : entries_of(properties.headers))
-    if (view(header.key) != name) headers.push_back(header);
-  properties.headers = table_of(headers);
-  properties._flags |= AMQP_BASIC_HEADERS_FLAG;
-  message.properties = encode_properties(properties);
+  std::vector<std::string> keys;
+  for (const amqp_field_value_t& key :
+       array_in(decode_properties(pool, message.properties).value_or(Properties{}).headers, "BCC"))
+    keys.emplace_back(string_of(key).value_or(""));
+  if (!keys.empty()) set_header(message, "BCC", std::nullopt);
+  return keys;
+}
+
+void set_delivery_count(Message& message, std::uint64_t count) {
+  set_header(message, "x-delivery-count", integer_field(static_cast<std::int64_t>(count)));
 }
 
 Message dead_letter_of(Message message, const Death& last, std::string_view exchange,
-                       std::string routing_key) {
+                       const std::optional<std::string>& routing_key) {
   const std::string_view queue = visible(last.queue), reason = last.reason;
   Pool pool;
   Properties properties = decode_properties(pool, message.properties).value_or(Properties{});
   std::vector<amqp_field_value_t> deaths(1);
   const std::int64_t count = earlier_deaths(properties.headers, queue, reason, deaths) + 1;
-  std::array keys{string_field(message.routing_key)};
+  std::vector keys{string_field(message.routing_key)};
+  std::ranges::copy_if(array_in(properties.headers, "CC"), std::back_inserter(keys),
+                       [](const amqp_field_value_t& key) { return key.kind == 'S'; });
   std::vector<amqp_table_entry_t> death{
       {raw("count"), integer_field(count)},
       {raw("reason"), string_field(reason)},
@@ -276,7 +305,8 @@ Message dead_letter_of(Message message, const Death& last, std::string_view exch
 
   std::vector<amqp_table_entry_t> headers{{raw("x-death"), array_field(deaths)}};
   for (const amqp_table_entry_t& header : entries_of(properties.headers))
-    if (view(header.key) != "x-death") headers.push_back(header);
+    if (view(header.key) != "x-death" && (!routing_key || view(header.key) != "CC"))
+      headers.push_back(header);
   if (find_field(properties.headers, "x-first-death-queue") == nullptr) {
     headers.push_back({raw("x-first-death-exchange"), string_field(message.exchange)});
     headers.push_back({raw("x-first-death-queue"), string_field(queue)});
@@ -286,7 +316,7 @@ Message dead_letter_of(Message message, const Death& last, std::string_view exch
   properties._flags =
       (properties._flags | AMQP_BASIC_HEADERS_FLAG) & ~amqp_flags_t{AMQP_BASIC_EXPIRATION_FLAG};
   return {.exchange = std::string{exchange},
-          .routing_key = std::move(routing_key),
+          .routing_key = routing_key.value_or(message.routing_key),
           .properties = encode_properties(properties),
           .body = std::move(message.body)};
 }

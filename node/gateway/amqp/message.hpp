@@ -46,14 +46,21 @@ struct Death {
 };
 // Empty unless a keeper has forwarded the event as a dead letter. The queue has its name in boato.
 [[nodiscard]] std::optional<Death> death_of(const Event& event);
-// The message as it goes to this exchange: with x-death, and without expiration.
+// The message as it goes to this exchange: with x-death, and without expiration. A new routing key
+// also replaces those of the header CC.
 [[nodiscard]] Message dead_letter_of(Message message, const Death& last, std::string_view exchange,
-                                     std::string routing_key);
+                                     const std::optional<std::string>& routing_key);
 // The queues in which a dead letter has died since a consumer last rejected it. It would circle for ever
 // there.
 [[nodiscard]] std::vector<std::string> queues_of_cycle(const Message& letter);
 
 [[nodiscard]] std::uint8_t priority_of(const Message& message);
+// Its property `expiration` is 0.
+[[nodiscard]] bool expires_at_once(const Event& event);
+// A queue whose dead letters need them stores a message's further routing keys in the header BCC.
+void hide_keys(Message& message, const std::vector<std::string>& keys);
+// Removes that header, and returns its keys.
+std::vector<std::string> take_hidden_keys(Message& message);
 void set_delivery_count(Message& message, std::uint64_t count);
 
 }  // namespace boato::gateway::amqp

@@ -23,7 +23,7 @@ QueueOptions options_for(const QueueRecord& queue) {
       .discard = (limit || arguments.drops_head) && !arguments.dead_exchange,
       .single_consumer = arguments.single_consumer,
       .bytes_max = arguments.max_bytes.value_or(0),
-      .drop_oldest = arguments.drops_head};
+      .drop_oldest = arguments.drops_head && (arguments.max_length > 0U || arguments.max_bytes > 0U)};
   if (arguments.max_priority) {
     options.priority = priority_attribute;
     options.priority_max = static_cast<std::uint8_t>(*arguments.max_priority);

@@ -25,11 +25,19 @@ void Poster::post(Posting posting, Routed routed, Done done) {
   posting_ = std::move(posting);
   routed_ = std::move(routed);
   tally_ = std::make_shared<Tally>(Tally{std::move(done)});
-  route(false);
+  route(posting_.queues.has_value());
+}
+
+void Poster::prepare(Posting posting, std::function<void(Outcome<Posting>)> prepared) {
+  prepared_ = std::move(prepared);
+  post(std::move(posting), nullptr, [this](const Result<void>& routed) {
+    if (!routed) std::exchange(prepared_, nullptr)(refusal_for(routed.error()));
+  });
 }
 
 Outcome<std::vector<std::string>> Poster::match() const {
-  const auto& [host, message, further_keys, is_dead_letter] = posting_;
+  const auto& [host, message, further_keys, is_dead_letter, queues] = posting_;
+  if (queues) return *queues;
   std::vector<std::string_view> keys{message.routing_key};
   keys.insert(keys.end(), further_keys.begin(), further_keys.end());
   std::vector<std::string> names;
@@ -60,6 +68,11 @@ void Poster::route(bool refreshed) {
                                !queues_.is_missing(posting_.host.scoped(posting_.message.routing_key));
     if (!matched || may_be_native || !catalog_.is_fresh()) return look_up(may_be_native);
   }
+  if (prepared_) {
+    if (matched) posting_.queues = std::move(*matched);
+    std::exchange(prepared_, nullptr)(matched ? Outcome<Posting>{std::move(posting_)} : matched.error());
+    return put_all();
+  }
   if (!matched) tally_->done = nullptr;
   if (matched) targets_ = std::move(*matched);
   tally_->open += targets_.size();
@@ -79,6 +92,15 @@ void Poster::look_up(bool may_be_native) {
                 : catalog_.refresh(again);
 }
 
+Result<void> Poster::put(const std::string& queue) {
+  const Done done = [tally = tally_](const Result<void>& receipt) { tally->count(receipt); };
+  const QueueRecord* record = posting_.further_keys.empty() ? nullptr : catalog_.queue(queue);
+  if (record == nullptr || !record->arguments.keeps_keys()) return queues_.put(queue, posting_.message, done);
+  Message with_keys = posting_.message;
+  hide_keys(with_keys, posting_.further_keys);
+  return queues_.put(queue, with_keys, done);
+}
+
 void Poster::put_all() {
   for (; !targets_.empty(); targets_.pop_back()) {
     if (!queues_.is_ready(targets_.back())) {
@@ -95,9 +117,7 @@ void Poster::put_all() {
             self.put_all();
           }));
     }
-    const Result<void> accepted =
-        queues_.put(targets_.back(), posting_.message,
-                    [tally = tally_](const Result<void>& receipt) { tally->count(receipt); });
+    const Result<void> accepted = put(targets_.back());
     if (accepted) continue;
     if (accepted.error().code == Errc::would_block) {
       retry_ = loop_.after(std::chrono::milliseconds{1}, [this] { put_all(); });

@@ -11,6 +11,7 @@ struct Posting {
   Message message{};
   std::vector<std::string> further_keys{};
   bool is_dead_letter = false;  // it may pass an internal exchange, and skips the queues of a cycle
+  std::optional<std::vector<std::string>> queues{};  // empty until it is routed
 };
 
 class Poster : public std::enable_shared_from_this<Poster> {
@@ -30,6 +31,8 @@ class Poster : public std::enable_shared_from_this<Poster> {
   // It must be idle. `done` runs when all queues have answered, and gets the gravest error. Another thread
   // may destroy it.
   void post(Posting posting, Routed routed, Done done);
+  // Routes a message, for a later post(). It must be idle.
+  void prepare(Posting posting, std::function<void(Outcome<Posting>)> prepared);
   // Gives up the current message, and returns how many of its queues lack it.
   std::size_t cancel();
 
@@ -39,6 +42,7 @@ class Poster : public std::enable_shared_from_this<Poster> {
   [[nodiscard]] Outcome<std::vector<std::string>> match() const;
   void route(bool refreshed);
   void look_up(bool may_be_native);
+  [[nodiscard]] Result<void> put(const std::string& queue);
   void put_all();
   void finish();
   // A callback that does nothing if the current message is given up meanwhile.
@@ -51,6 +55,7 @@ class Poster : public std::enable_shared_from_this<Poster> {
   const Owner owner_;
   Posting posting_;
   Routed routed_;
+  std::function<void(Outcome<Posting>)> prepared_;
   std::shared_ptr<Tally> tally_;
   std::vector<std::string> targets_;  // the queues that lack the message
   Loop::Handle retry_;

@@ -11,6 +11,7 @@ Publisher::Publisher(ChannelPort port)
                                              [this] {
                                                port_.link.set_blocked(false);
                                                hold_.reset();
+                                               post_committed();
                                              }})} {}
 
 void Publisher::on_publish(const amqp_basic_publish_t& publish) {
@@ -85,6 +86,8 @@ void Publisher::complete() {
   end_body();
   ++port_.link.broker.context.counts.messages_in;
   stage_ = Stage::idle;
+  Posting posting{port_.link.host(), std::exchange(message_, {}), std::exchange(further_keys_, {})};
+  if (transactional_) return keep(std::move(posting));
   if (confirming_) confirms_.push_back(Confirm::open);
   tag_ = confirming_ ? confirmed_ + confirms_.size() : 0;
   Link& link = port_.link;
@@ -93,10 +96,40 @@ void Publisher::complete() {
     if (const auto self = weak.lock()) return self->on_receipt(tag, receipt);
     if (!receipt && tag == 0) ++counts.drops[std::string{to_string(receipt.error().code)}];
   };
-  poster_->post(
-      {link.host(), std::exchange(message_, {}), std::exchange(further_keys_, {})},
-      [this](const Outcome<std::size_t>& queues, const Message& message) { on_routed(queues, message); },
-      done);
+  poster_->post(std::move(posting), std::bind_front(&Publisher::on_routed, this), done);
+}
+
+void Publisher::keep(Posting posting) {
+  poster_->prepare(std::move(posting), [this](Outcome<Posting> routed) {
+    if (!routed) return port_.fail(routed.error());
+    std::size_t size = sizeof(Uncommitted) + routed->message.size();
+    for (const auto* names : {&routed->further_keys, &*routed->queues})
+      for (const std::string& name : *names) size += sizeof(std::string) + name.size();
+    port_.link.memory.state.add(size);
+    uncommitted_.push_back({std::move(*routed), mandatory_, size});
+  });
+}
+
+void Publisher::commit(const Done& done) {
+  on_committed_ = after_all(uncommitted_.size(), done);
+  post_committed();
+}
+
+void Publisher::post_committed() {
+  if (!on_committed_ || std::exchange(posting_, true)) return;
+  while (poster_->idle() && !uncommitted_.empty()) {
+    Uncommitted next = std::move(uncommitted_.front());
+    uncommitted_.pop_front();
+    port_.link.memory.state.remove(next.bytes);
+    mandatory_ = next.mandatory;
+    poster_->post(std::move(next.posting), std::bind_front(&Publisher::on_routed, this), on_committed_);
+  }
+  if (uncommitted_.empty()) on_committed_ = nullptr;
+  posting_ = false;
+}
+
+void Publisher::rollback() {
+  for (const Uncommitted& each : std::exchange(uncommitted_, {})) port_.link.memory.state.remove(each.bytes);
 }
 
 void Publisher::on_routed(const Outcome<std::size_t>& queues, const Message& message) {
@@ -146,6 +179,7 @@ void Publisher::flush() {
 }
 
 void Publisher::stop() {
+  rollback();
   if (stage_ == Stage::body) end_body();
   if (const std::size_t lacking = poster_->cancel(); lacking > 0 && tag_ == 0)
     port_.link.broker.context.counts.drops["closed"] += lacking;

@@ -16,6 +16,13 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   void on_content(const Frame& frame);
   [[nodiscard]] bool expects_content() const { return stage_ == Stage::header || stage_ == Stage::body; }
   void select_confirms() { confirming_ = true; }
+  [[nodiscard]] bool is_confirming() const { return confirming_; }
+  // From now on, messages are routed when they arrive, and put when they are committed.
+  void select_transactions() { transactional_ = true; }
+  [[nodiscard]] bool is_transactional() const { return transactional_; }
+  // `done` runs when all queues have answered. No message may arrive until then.
+  void commit(const Done& done);
+  void rollback();
   void set_reply_queue(std::string name) { reply_queue_ = std::move(name); }
   // Sends the confirms that are due.
   void flush();
@@ -25,10 +32,17 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
  private:
   enum class Stage : std::uint8_t { idle, header, body, stopped };
   enum class Confirm : std::uint8_t { open, ack, nack };
+  struct Uncommitted {
+    Posting posting;
+    bool mandatory = false;
+    std::size_t bytes = 0;
+  };
 
   Outcome<> on_header(std::string_view payload);
   void end_body();
   void complete();
+  void keep(Posting posting);
+  void post_committed();
   void on_routed(const Outcome<std::size_t>& queues, const Message& message);
   void on_waiting(bool full);
   void on_receipt(std::uint64_t tag, const Result<void>& receipt);
@@ -48,6 +62,10 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
   bool confirming_ = false, flush_due_ = false;
   std::deque<Confirm> confirms_;
   std::uint64_t confirmed_ = 0;  // the tag before the first of confirms_
+
+  bool transactional_ = false, posting_ = false;
+  std::list<Uncommitted> uncommitted_;
+  Done on_committed_;  // for each message of the running commit
 };
 
 }  // namespace boato::gateway::amqp

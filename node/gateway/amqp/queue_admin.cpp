@@ -82,7 +82,11 @@ void QueueAdmin::declare(QueueRecord wanted, std::uint64_t connection, const Rep
     if (wanted.arguments.are_newer() || native_name(wanted.name) != wanted.name)
       return reply(needs_upgrade("this name or argument of a queue"));
     wanted.is_older = true;
-    wanted.arguments.drops_head = false;
+    if (std::exchange(wanted.arguments.drops_head, false))
+      context_.log(
+          "warn", "client.ignored",
+          named("queue", wanted.name) +
+              " refuses the newest message when it is full, because a gateway of release 0.2.0 runs");
   }
   const QueueRecord* existing = catalog_.queue(wanted.name);
   if (existing == nullptr) return reconcile(wanted, connection, reply);
@@ -113,15 +117,19 @@ void QueueAdmin::reconcile(const QueueRecord& wanted, std::uint64_t connection,
   });
 }
 
-// The keepers can forward dead letters themselves to a replicated queue that gives them no time to live.
+// The keepers can forward dead letters themselves to a replicated queue that neither refuses them nor gives
+// them a time to live.
 void QueueAdmin::create(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply) {
   const std::string target = VirtualHost::of(wanted.name).scoped(wanted.arguments.dead_queue());
   const QueueRecord* letters = catalog_.queue(target);
   if (wanted.is_older && letters && letters->owner)
     return reply(needs_upgrade("an exclusive queue for dead letters"));
   const bool is_direct =
-      wanted.is_older || (letters && !letters->owner && !letters->arguments.ttl_ms &&
-                          !letters->arguments.dead_exchange && native_name(wanted.name) == wanted.name);
+      wanted.is_older ||
+      (letters && !letters->owner && !letters->arguments.ttl_ms && !letters->arguments.has_no_room_for(1) &&
+       !wanted.arguments.has_no_room_for(1) &&
+       (letters->arguments.drops_head || (!letters->arguments.max_length && !letters->arguments.max_bytes)) &&
+       !letters->arguments.dead_exchange && native_name(wanted.name) == wanted.name);
   wanted.routes_dead = wanted.arguments.dead_exchange && !is_direct;
   const auto created = [=, this,
                         had_entry = catalog_.queue(wanted.name) != nullptr](const Result<NativeQueue>& made) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/queues.hpp"
 
+#include "node/gateway/amqp/census.hpp"
 #include "node/gateway/amqp/replicated_queue.hpp"
 
 namespace boato::gateway::amqp {
@@ -73,7 +74,8 @@ StorePtr Queues::keep(const std::string& name, const Queue& queue) {
   const QueueRecord* record = catalog_.queue(name);
   if (StorePtr kept = store(name); kept || (record && record->owner)) return kept;
   return stores_[name] =
-             std::make_shared<ReplicatedQueue>(context_.calls, record ? *record : record_of(queue), queue);
+             std::make_shared<ReplicatedQueue>(context_.calls, record ? *record : record_of(queue), queue,
+                                               [this, name] { return has_batch_consumer(catalog_, name); });
 }
 
 const QueueRecord* Queues::remote(std::string_view name) const {

@@ -36,10 +36,10 @@ Outcome<> read_argument(std::string_view name, const amqp_field_value_t& value, 
   };
   const std::optional<std::string_view> text = string_of(value);
   if (name == "x-message-ttl") return number(arguments.ttl_ms, 0);
-  if (name == "x-max-length") return number(arguments.max_length, 1);
+  if (name == "x-max-length") return number(arguments.max_length, 0);
   if (name == "x-delivery-limit") return number(arguments.delivery_limit, 0);
   if (name == "x-expires") return number(arguments.expires_ms, 1);
-  if (name == "x-max-length-bytes") return number(arguments.max_bytes, 1);
+  if (name == "x-max-length-bytes") return number(arguments.max_bytes, 0);
   if (name == "x-max-priority") {
     if (!number(arguments.max_priority, 0) || arguments.max_priority > UINT8_MAX)
       return need(false, "must be from 0 to 255");
@@ -53,7 +53,7 @@ Outcome<> read_argument(std::string_view name, const amqp_field_value_t& value, 
     arguments.single_consumer = value.kind == 't' && value.value.boolean != 0;
     return need(value.kind == 't', "must be true or false");
   }
-  // The others are hints for RabbitMQ's own storage, or mean nothing to it either.
+  // Warnings::check_arguments reports the others.
   if (name != "x-dead-letter-exchange" && name != "x-dead-letter-routing-key") return {};
   (name == "x-dead-letter-exchange" ? arguments.dead_exchange : arguments.dead_key) = text.value_or("");
   return need(text && text->size() <= short_string_max, "must be a string of at most 255 bytes");
@@ -146,18 +146,31 @@ std::string encode(const ConsumersRecord& consumers) {
   put_owner(out, consumers.owner);
   put_number(out, consumers.count);
   put_flag(out, consumers.exclusive);
+  put_number(out, consumers.lowest);
+  put_flag(out, consumers.claim.has_value());
+  if (consumers.claim) put_number(out, *consumers.claim);
+  put_flag(out, consumers.asks_in_batches);
   return out;
 }
 
 ConsumersRecord decode_consumers(std::string_view value) {
   FieldReader reader{value};
-  return {read_owner(reader), reader.be<std::uint32_t>(), read_flag(reader)};
+  return {read_owner(reader),
+          reader.be<std::uint32_t>(),
+          read_flag(reader),
+          reader.be<std::int64_t>(),
+          read_flag(reader) ? std::optional{reader.be<std::int64_t>()} : std::nullopt,
+          read_flag(reader)};
 }
 
 std::string consumers_prefix(std::string_view queue) {
   std::string out(1, consumers_kind);
   put_field(out, queue);
   return out;
+}
+
+std::string queue_of_consumers(std::string_view key) {
+  return std::string{FieldReader{key.substr(1)}.field()};
 }
 
 std::string key_of(const Binding& binding) {

@@ -41,9 +41,15 @@ struct QueueArguments {
 
   // The queue that the default exchange gives the dead letters to. Empty if they take another way.
   [[nodiscard]] std::string dead_queue() const { return dead_exchange == "" ? dead_key.value_or("") : ""; }
+  // A limit is 0, so a message with so many bytes can only go straight to a consumer.
+  [[nodiscard]] bool has_no_room_for(std::size_t body) const {
+    return max_length == 0U || (max_bytes == 0U && body > 0);
+  }
+  // Its dead letters are routed by the keys of their publication.
+  [[nodiscard]] bool keeps_keys() const { return dead_exchange && !dead_key; }
   // A gateway of release 0.2.0 refuses them.
   [[nodiscard]] bool are_newer() const {
-    return expires_ms || max_bytes || max_priority || single_consumer ||
+    return max_length == 0U || expires_ms || max_bytes || max_priority || single_consumer ||
            (dead_exchange && dead_queue().empty());
   }
   bool operator==(const QueueArguments&) const = default;
@@ -75,6 +81,9 @@ struct ConsumersRecord {
   Owner owner{};
   std::uint32_t count = 0;
   bool exclusive = false;
+  std::int64_t lowest = 0;              // priority
+  std::optional<std::int64_t> claim{};  // consumers with a lower priority must wait
+  bool asks_in_batches = false;         // a consumer has more credit than the queue knows
 };
 
 [[nodiscard]] std::string encode(const ExchangeRecord& exchange);
@@ -86,6 +95,7 @@ struct ConsumersRecord {
 [[nodiscard]] ExchangeRecord decode_exchange(std::string_view value);
 [[nodiscard]] QueueRecord decode_queue(std::string_view name, std::string_view value);
 [[nodiscard]] ConsumersRecord decode_consumers(std::string_view value);
+[[nodiscard]] std::string queue_of_consumers(std::string_view key);
 [[nodiscard]] Binding decode_binding(std::string_view key);
 
 [[nodiscard]] Outcome<ExchangeRecord> read_exchange(const amqp_exchange_declare_t& declare);

@@ -1,21 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/replicated_queue.hpp"
 
+#include <boato/queue_take.hpp>
+
 #include <atomic>
 
 namespace boato::gateway::amqp {
 namespace {
 
-class SubscriptionTap final : public Tap {
+// A peer without a session publishes its credit only with its second operation.
+Async<bool> await_credit(AsyncPeer& peer, Queue queue) {
+  const auto first = co_await peer.poll(queue);
+  if (!first) co_return false;
+  const auto second = co_await peer.poll(queue);
+  co_return second.has_value();
+}
+
+class SubscriptionTap final : public Tap, public std::enable_shared_from_this<SubscriptionTap> {
  public:
+  SubscriptionTap(AsyncPeer& peer, Queue queue) : peer_{peer}, queue_{std::move(queue)} {}
+
   void set_limits(const TapLimits& limits) override {
     static_cast<void>(Queue::set_limits(subscription, limits.window, limits.count));
   }
-  void set_paused(bool paused) override { paused ? subscription.pause() : subscription.resume(); }
+  void set_paused(bool paused) override {
+    paused_ = paused;
+    paused ? subscription.pause() : resume_in_order(UINT64_MAX);
+  }
 
   Subscription subscription;
   TapOptions options;
   std::function<DeliveryPtr(Lease)> adopt;
+
+ private:
+  // A pause gives messages back. Later ones that are still on their way would overtake them, so the tap
+  // waits for those too. If their number rises, they are for other consumers.
+  void resume_in_order(std::uint64_t coming_before) {
+    peer_.loop().spawn(peer_.info(queue_),
+                       [weak = weak_from_this(), coming_before](const Result<QueueInfo>& info) {
+                         const auto self = weak.lock();
+                         if (!self || self->paused_) return;
+                         const bool waits = info && info->coming > 0 && info->coming <= coming_before;
+                         waits ? self->resume_in_order(info->coming) : self->subscription.resume();
+                       });
+  }
+
+  AsyncPeer& peer_;
+  Queue queue_;
+  bool paused_ = false;
 };
 
 bool was_removed(const Queue& queue) {
@@ -27,15 +59,6 @@ auto reply_with_count(const Reply<std::uint64_t>& reply) {
   return [reply](const Result<std::uint64_t>& count) {
     reply(count ? Outcome<std::uint64_t>{*count} : refusal_for(count.error()));
   };
-}
-
-// A replica that stores a large body can be slow to answer. A missing quorum is another error.
-Async<Result<std::uint64_t>> count_waiting(AsyncPeer& peer, Queue queue) {
-  constexpr int tries_max = 6;
-  for (int tries = 1;; ++tries) {
-    auto waiting = co_await peer.poll(queue);
-    if (waiting || waiting.error().code != Errc::timeout || tries == tries_max) co_return waiting;
-  }
 }
 
 // Acknowledges as many messages as wait now, unless consumers take them first.
@@ -64,28 +87,9 @@ Async<Result<std::uint64_t>> drain(AsyncPeer& peer, Queue queue) {
   co_return progress->acked.load();
 }
 
-struct FirstMessage {
-  std::optional<Lease> lease;
-  std::uint64_t waiting = 0;  // behind it
-};
-
-Async<Result<FirstMessage>> take_first(AsyncPeer& peer, Queue queue) {
-  FirstMessage first;
-  for (;;) {
-    const auto waiting = co_await count_waiting(peer, queue);
-    if (!waiting) co_return waiting.error();
-    if (*waiting == 0) break;
-    auto lease = co_await peer.get(queue, Duration{0});
-    if (lease) {
-      first.lease = std::move(*lease);
-      first.waiting = *waiting - 1;
-      break;
-    }
-    if (lease.error().code != Errc::timeout) co_return lease.error();
-    // The messages may wait for their keys, or for the active consumer.
-    if (queue.options().keyed || queue.options().single_consumer) break;
-  }
-  co_return std::move(first);
+Async<Result<TakenMessage>> take_first(Loop& loop, Queue queue, TakeOptions options) {
+  co_return co_await loop.call<Result<TakenMessage>>(
+      [&](const auto& done) { take_async(queue, std::move(options), done); });
 }
 
 }  // namespace
@@ -111,23 +115,32 @@ class ReplicatedQueue::Leased final : public Delivery {
   [[nodiscard]] std::size_t size() const override { return event_.payload().size(); }
   [[nodiscard]] std::uint64_t earlier_tries() const override { return earlier_tries_; }
   void ack(const Done& done) override { take().ack(store_->loop_.here(done)); }
-  void requeue(Duration delay, const Done& done) override { take().nack(delay, store_->loop_.here(done)); }
+  // A message whose time to live is 0 expires during the delay.
+  void requeue(Duration delay, const Done& done) override {
+    take().nack(is_immediate() ? 2 * batch_grace : delay, store_->loop_.here(done));
+  }
   void release(const Done& done) override { take().release(store_->loop_.here(done)); }
 
- private:
+  [[nodiscard]] bool is_immediate() const {
+    const QueueArguments& arguments = queue().arguments;
+    // A direct dead letter has no time to live, and neither has a message that has outlived a delay.
+    if (earlier_tries_ > 0 || death()) return false;
+    return arguments.ttl_ms == 0U || arguments.has_no_room_for(size()) || expires_at_once(event_);
+  }
   Lease take() {
     Lease lease = std::move(**lease_);
     store_->leases_.erase(*std::exchange(lease_, std::nullopt));
     return lease;
   }
 
+ private:
   const std::shared_ptr<ReplicatedQueue> store_;
   const Event event_;
   const std::uint32_t earlier_tries_;
   std::optional<std::list<Lease>::iterator> lease_;
 };
 
-DeliveryPtr ReplicatedQueue::adopt(Lease lease) {
+std::shared_ptr<ReplicatedQueue::Leased> ReplicatedQueue::adopt(Lease lease) {
   if (!extensions_) extensions_ = loop_.every(queue_.options().lease / 3, [this] { extend_leases(); });
   return std::make_shared<Leased>(shared_from_this(), std::move(lease));
 }
@@ -138,11 +151,14 @@ void ReplicatedQueue::extend_leases() {
 }
 
 Result<void> ReplicatedQueue::put(const Message& message, const Done& done) {
+  if (!record().arguments.drops_head && record().arguments.has_no_room_for(message.body.size()))
+    return Error{Errc::queue_full, named("queue", record().name) + " is full"};
   EventForm event{message};
   PutOptions options{std::move(event.options())};
   options.oversize = true;
   // For boato, a time to live of 0 is none.
-  if (const auto ttl = ttl_of(message)) options.publish.ttl = std::max(*ttl, Duration{1});
+  if (const auto ttl = ttl_of(message))
+    options.publish.ttl = *ttl > Duration{0} ? *ttl : has_batches_() ? batch_grace : Duration{1};
   options.publish.on_receipt = [inbox = loop_.inbox(), queue = queue_, done](const Result<Receipt>& receipt) {
     inbox->post(
         [done, result = receipt || was_removed(queue) ? Result<void>{} : receipt.error()] { done(result); });
@@ -156,7 +172,7 @@ Result<void> ReplicatedQueue::put(const Message& message, const Done& done) {
 
 // The peer's threads hold only weak pointers, so the store and the tap are destroyed on the loop thread.
 std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
-  auto tap = std::make_shared<SubscriptionTap>();
+  auto tap = std::make_shared<SubscriptionTap>(peer_, queue_);
   tap->options = options;
   tap->adopt = [self = shared_from_this()](Lease lease) { return self->adopt(std::move(lease)); };
   const std::weak_ptr<SubscriptionTap> weak = tap;
@@ -182,17 +198,38 @@ std::shared_ptr<Tap> ReplicatedQueue::tap(const TapOptions& options) {
   return tap;
 }
 
-void ReplicatedQueue::get(const Reply<Taken>& reply) {
-  loop_.spawn(take_first(peer_, queue_), [weak = weak_from_this(), reply](Result<FirstMessage> got) {
-    if (!got) return reply(refusal_for(got.error()));
-    const auto self = weak.lock();
-    if (got->lease && !self) got->lease->release();
-    reply(Taken{got->lease && self ? self->adopt(std::move(*got->lease)) : nullptr, got->waiting});
-  });
+// A replica that stores a large body can be slow to answer.
+void ReplicatedQueue::get(const std::vector<DeliveryPtr>& finished, const Reply<Taken>& reply) {
+  TakeOptions options{.expect_empty = was_empty_, .within = std::chrono::seconds{30}};
+  for (const DeliveryPtr& delivery : finished) {
+    auto* leased = dynamic_cast<Leased*>(delivery.get());
+    leased ? options.finished.push_back(leased->take()) : delivery->ack([](const Result<void>&) {});
+  }
+  loop_.spawn(take_first(loop_, queue_, std::move(options)),
+              [weak = weak_from_this(), reply](Result<TakenMessage> got) {
+                if (!got) return reply(refusal_for(got.error()));
+                const auto self = weak.lock();
+                if (self) self->was_empty_ = !got->lease;
+                if (got->lease && !self) got->lease->release();
+                if (!got->lease || !self) return reply(Taken{});
+                got->lease->let_expire();
+                const auto first = self->adopt(std::move(*got->lease));
+                if (!first->is_immediate()) return reply(Taken{first, got->waiting});
+                first->requeue({}, [](const Result<void>&) {});
+                self->get({}, reply);
+              });
 }
 
+void ReplicatedQueue::await_limits(const std::function<void()>& done) {
+  loop_.spawn(await_credit(peer_, queue_), [done](bool) { done(); });
+}
+
+// The keepers expire a message a moment after its put.
 void ReplicatedQueue::count(const Reply<std::uint64_t>& reply) {
-  loop_.spawn(peer_.poll(queue_), reply_with_count(reply));
+  const bool keeps_none = record().arguments.ttl_ms == 0U || record().arguments.max_length == 0U;
+  loop_.spawn(peer_.poll(queue_), [keeps_none, reply](const Result<std::uint64_t>& waiting) {
+    reply_with_count(reply)(waiting && keeps_none ? Result<std::uint64_t>{0} : waiting);
+  });
 }
 
 void ReplicatedQueue::purge(const Reply<std::uint64_t>& reply) {

@@ -13,25 +13,33 @@ namespace boato::gateway::amqp {
 
 class ReplicatedQueue final : public QueueStore, public std::enable_shared_from_this<ReplicatedQueue> {
  public:
-  ReplicatedQueue(AsyncPeer& peer, QueueRecord record, Queue queue)
-      : QueueStore{std::move(record)}, peer_{peer}, loop_{peer.loop()}, queue_{std::move(queue)} {}
+  // The function says whether any gateway has a consumer that asks in batches. Only put() needs it.
+  ReplicatedQueue(AsyncPeer& peer, QueueRecord record, Queue queue, std::function<bool()> has_batches = {})
+      : QueueStore{std::move(record)},
+        peer_{peer},
+        loop_{peer.loop()},
+        queue_{std::move(queue)},
+        has_batches_{std::move(has_batches)} {}
 
   [[nodiscard]] bool is_deleted() const override { return queue_.closed().has_value(); }
   Result<void> put(const Message& message, const Done& done) override;
   [[nodiscard]] std::shared_ptr<Tap> tap(const TapOptions& options) override;
-  void get(const Reply<Taken>& reply) override;
+  void get(const std::vector<DeliveryPtr>& finished, const Reply<Taken>& reply) override;
+  void await_limits(const std::function<void()>& done) override;
   void count(const Reply<std::uint64_t>& reply) override;
   void purge(const Reply<std::uint64_t>& reply) override;
 
  private:
   class Leased;
 
-  DeliveryPtr adopt(Lease lease);
+  std::shared_ptr<Leased> adopt(Lease lease);
   void extend_leases();
 
   AsyncPeer& peer_;
   Loop& loop_;
   Queue queue_;
+  const std::function<bool()> has_batches_;
+  bool was_empty_ = false;   // at the last get()
   std::list<Lease> leases_;  // unsettled
   Loop::Handle extensions_;
 };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/session.hpp"
 
+#include <boato/version.hpp>
+
 #include "node/gateway/common/fields.hpp"
 #include "node/gateway/common/plain_login.hpp"
 #include "node/util/printable.hpp"
@@ -69,10 +71,13 @@ std::size_t AmqpSession::on_header(std::string_view input) {
   std::vector<amqp_table_entry_t> capabilities;
   for (const std::string_view name :
        {"publisher_confirms", "basic.nack", "consumer_cancel_notify", "connection.blocked",
-        "authentication_failure_close", "per_consumer_qos", "direct_reply_to", "exchange_exchange_bindings"})
+        "authentication_failure_close", "per_consumer_qos", "direct_reply_to", "exchange_exchange_bindings",
+        "consumer_priorities"})
     capabilities.push_back({raw(name), flag_field(true)});
-  std::array<amqp_table_entry_t, 2> properties{
-      {{raw("product"), string_field("boato")}, {raw("capabilities"), table_field(capabilities)}}};
+  std::array<amqp_table_entry_t, 4> properties{{{raw("product"), string_field("boato")},
+                                                {raw("version"), string_field(version)},
+                                                {raw("platform"), string_field("C++")},
+                                                {raw("capabilities"), table_field(capabilities)}}};
   link_.send(
       0, AMQP_CONNECTION_START_METHOD,
       amqp_connection_start_t{0, 9, table_of(properties), raw("PLAIN AMQPLAIN EXTERNAL"), raw("en_US")});
@@ -94,6 +99,8 @@ void AmqpSession::on_frame(const Frame& frame) {
   Pool pool;
   const auto method = decode_method(pool, frame.payload);
   if (!method) return link_.fail(method.error());
+  if (method->id != AMQP_BASIC_ACK_METHOD && method->id != AMQP_BASIC_GET_METHOD) link_.send_late_acks();
+  if (method->id == update_secret_method) return update_secret(frame.channel);
   frame.channel == 0 ? on_connection_method(*method) : on_channel_method(frame.channel, *method);
 }
 
@@ -153,6 +160,16 @@ void AmqpSession::log_in(const amqp_connection_start_ok_t& start) {
                       AMQP_CONNECTION_START_OK_METHOD);
   hold_ = link_.hold();
   link_.client().log_in(login->name, login->password, finish);
+}
+
+// It renews a token that expires. A password does not, so RabbitMQ also just confirms the request.
+void AmqpSession::update_secret(std::uint16_t channel) {
+  if (channel != 0 || stage_ != Stage::running)
+    return link_.fail({AMQP_COMMAND_INVALID, "unexpected connection.update-secret"}, update_secret_method);
+  std::string method, out;
+  put_number(method, update_secret_ok_method);
+  append_frame(out, {AMQP_FRAME_METHOD, 0, method});
+  link_.client().write(out);
 }
 
 void AmqpSession::tune(const amqp_connection_tune_ok_t& tuned) {
@@ -231,6 +248,7 @@ void AmqpSession::on_stop() {
 }
 
 void AmqpSession::on_closed() {
+  link_.send_late_acks();
   for (const auto& [number, channel] : std::exchange(channels_, {})) channel->stop();
   link_.broker.admin.end_connection(link_.id, nullptr);
 }

@@ -25,6 +25,7 @@ class AmqpSession final : public Session, public std::enable_shared_from_this<Am
   void on_connection_method(const Method& method);
   void on_channel_method(std::uint16_t number, const Method& method);
   void log_in(const amqp_connection_start_ok_t& start);
+  void update_secret(std::uint16_t channel);
   void tune(const amqp_connection_tune_ok_t& tuned);
   void open(std::string_view virtual_host);
   void close();

@@ -13,6 +13,16 @@ namespace boato::gateway::amqp {
 // It runs on the loop thread, possibly before the call that was given it returns.
 using Done = std::function<void(const Result<void>&)>;
 
+// A callback for `count` results. With the last one, `done` gets the first error.
+[[nodiscard]] inline Done after_all(std::size_t count, const Done& done) {
+  if (count == 0) done({});
+  return [done, state = std::make_shared<std::pair<std::size_t, Result<void>>>(count, Result<void>{})](
+             const Result<void>& result) {
+    if (state->second) state->second = result;
+    if (--state->first == 0) done(state->second);
+  };
+}
+
 // A message that is reserved for one channel. It is settled at most once. If it is destroyed unsettled, it
 // goes back to its queue as if it had not been delivered.
 class Delivery {
@@ -72,13 +82,20 @@ class QueueStore {
   // deleted meanwhile counts as deleted with it, so its put succeeds.
   virtual Result<void> put(const Message& message, const Done& done) = 0;
   [[nodiscard]] virtual std::shared_ptr<Tap> tap(const TapOptions& options) = 0;
-  virtual void get(const Reply<Taken>& reply) = 0;
+  // It acknowledges `finished` first.
+  virtual void get(const std::vector<DeliveryPtr>& finished, const Reply<Taken>& reply) = 0;
+  // `done` runs when the queue has the present limits of all taps, or cannot be reached.
+  virtual void await_limits(const std::function<void()>& done) { done(); }
   // These two concern the messages that wait for a consumer.
   virtual void count(const Reply<std::uint64_t>& reply) = 0;
   virtual void purge(const Reply<std::uint64_t>& reply) = 0;
 
  protected:
+  // A message whose time to live is 0 waits so long for a consumer that has credit, but asks in batches.
+  static constexpr Duration batch_grace = std::chrono::seconds{1};
+
   [[nodiscard]] std::optional<Duration> ttl_of(const Message& message) const {
+    if (record_.arguments.has_no_room_for(message.body.size())) return Duration{0};
     if (!record_.arguments.ttl_ms) return message.ttl;
     return std::min(ttl_from_ms(*record_.arguments.ttl_ms), message.ttl.value_or(Duration::max()));
   }

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 boato_gateway_test(amqp programs programs.py)
+boato_gateway_test(amqp semantics semantics.py)
 boato_gateway_test(amqp operation operation.py)
 boato_gateway_test(amqp lifecycle ../lifecycle.py Amqp)
 boato_gateway_test(amqp threads ../threads.py Amqp)

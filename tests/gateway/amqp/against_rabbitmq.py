@@ -13,7 +13,7 @@ from queue_clusters import RabbitMq  # noqa: E402
 
 PORTABLE = [f"programs.{name}"
             for name in ("Clients", "Extensions", "Exchanges", "SixUses", "Messages", "Topology")] + [
-    "version_1.Portable", "celery_application.Celery", "frameworks", "large_bodies"]
+    "semantics", "version_1.Portable", "celery_application.Celery", "frameworks", "large_bodies"]
 
 if __name__ == "__main__":
     with tempfile.TemporaryDirectory(prefix="boato-rabbitmq-") as folder:

@@ -109,6 +109,21 @@ class Memory(Case):
             for tag in range(6000)))
         self.assertIn(OWN_LIMIT.decode(), str(client.call(spec.Basic.Qos())))
 
+    def test_an_open_transaction_counts(self) -> None:
+        client = self.raw()
+        client.call(spec.Tx.Select())
+        client.publish("", [bytes(100_000)] * 50)
+        self.assertIn(OWN_LIMIT.decode(), str(client.call(spec.Tx.Commit())))
+
+    def test_a_sudden_run_of_large_messages_keeps_its_order(self) -> None:
+        sender, reader = self.raw(), self.raw()
+        sender.call(spec.Queue.Declare(queue=self.name))
+        sent = [b"%04d" % index * (1 if index < 20 else 30_000) for index in range(250)]
+        reader.call(spec.Basic.Consume(queue=self.name, no_ack=True))
+        sender.publish(self.name, sent)
+        sender.call(spec.Queue.Declare(queue=self.name))
+        self.assertEqual([reader.message()[1][:4] for _ in sent], [body[:4] for body in sent])
+
     def test_the_largest_connections_are_closed_when_all_hold_too_much(self) -> None:
         bystander, before = self.channel(0), self.evictions()
         for _ in range(8):

@@ -111,6 +111,16 @@ class Secured(AmqpTest):
         self.assertEqual(early.call(spec.Channel.Open()).reply_code, 504)
         self.assertIn("a frame lacks its end marker", self.cluster.nodes[0].err())
 
+    def test_arguments_without_effect_are_logged_once(self) -> None:
+        channel, node = self.channel(0), self.cluster.nodes[0]
+        for _ in range(2):
+            channel.queue_declare(self.name, exclusive=True,
+                                  arguments={"x-queue-mode": "lazy", "x-consumer-timeout": 1, "x-max-length": 1})
+        self.listen(channel, self.name, arguments={"x-priority": "high"})
+        until(lambda: "consumer argument 'x-priority'" in node.err(), "the warning")
+        self.assertEqual([node.err().count(name) for name in ("x-consumer-timeout", "x-queue-mode", "x-max-length")],
+                         [1, 0, 0])
+
     def test_silent_client_gets_heartbeats_and_is_closed(self):
         frames = list(iter(self.raw(heartbeat=1).read, None))
         self.assertEqual({type(each) for each in frames}, {pika.frame.Heartbeat})

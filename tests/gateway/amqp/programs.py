@@ -588,7 +588,7 @@ class Differences(AmqpTest):
     def test_what_is_not_offered_is_refused(self):
         def declare(arguments, name=self.name):
             return lambda channel: channel.queue_declare(name, arguments=arguments)
-        for code, call in ((540, lambda c: c.tx_select()), (406, declare({"x-queue-type": "stream"})),
+        for code, call in ((540, lambda c: c.basic_qos(prefetch_size=1)), (406, declare({"x-queue-type": "stream"})),
                            (406, declare({"x-overflow": "reject-publish-dlx"}))):
             with self.refused(code):
                 call(self.channel(0))

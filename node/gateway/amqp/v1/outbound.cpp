@@ -19,8 +19,7 @@ Outbound::Outbound(LinkPort port, StorePtr store, const std::optional<Selector>&
     : port_{std::move(port)},
       store_{std::move(store)},
       feed_{opener_of(port_.caller.broker.context.loop, store_, selector),
-            {port_.caller.broker.limits.buffered_max, port_.caller.broker.limits.held_max},
-            [this] { on_flow(); },
+            port_.caller.broker.feed_options(store_->record()), [this] { on_flow(); },
             [this] {
               port_.fail({AMQP_NOT_FOUND, named("queue", store_->record().name) + " was deleted"});
             }} {

@@ -138,7 +138,7 @@ void Terminus::on_queue(const StorePtr& store) {
   if (!is_source_) return reply_({});
   store_ = store;
   Broker& broker = caller_.broker;
-  broker.census.add(store->record(), false,
+  broker.census.add(store->record(), {},
                     [weak = weak_from_this(), &broker, queue = store->record()](const Outcome<>& added) {
                       if (const auto self = weak.lock()) return self->reply_(added);
                       if (added) broker.admin.end_consumer(queue, nullptr);
