@@ -40,9 +40,12 @@ boato_gateway(amqp
     v1/encoding.cpp
     v1/engine_memory.cpp
     v1/inbound.cpp
+    v1/jms_headers.cpp
     v1/login.cpp
     v1/outbound.cpp
     v1/selection.cpp
+    v1/source_options.cpp
+    v1/subscriptions.cpp
     v1/terminus.cpp
     warnings.cpp
   LINK PkgConfig::rabbitmq ${BOATO_PROTON} PkgConfig::sodium)

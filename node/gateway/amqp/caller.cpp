@@ -93,9 +93,12 @@ Outcome<> Caller::check_exchange(Right right, std::string_view name) const {
   return check(right, "exchange", name);
 }
 
-Outcome<> Caller::check_publishing(std::string_view exchange, std::string_view routing_key) const {
-  return exchange.empty() ? check_queue(Right::write, host_.scoped(routing_key))
-                          : check_exchange(Right::write, host_.scoped(exchange));
+Outcome<> Caller::check_address(Right right, std::string_view exchange, std::string_view key) const {
+  if (exchange.empty()) return check_queue(right, host_.scoped(key));
+  Outcome<> allowed = check_exchange(right, host_.scoped(exchange));
+  if (allowed || exchange != jms_exchange || key.find_first_of("*#") != std::string_view::npos)
+    return allowed;
+  return key.starts_with(name_stem_) ? Outcome<>{} : check(right, "topic", host_.scoped(key));
 }
 
 }  // namespace boato::gateway::amqp

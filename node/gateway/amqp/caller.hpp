@@ -48,8 +48,11 @@ class Caller {
   // ones that it has declared.
   [[nodiscard]] Outcome<> check_queue(Right right, std::string_view name) const;
   [[nodiscard]] Outcome<> check_exchange(Right right, std::string_view name) const;
-  // These names are not scoped.
-  [[nodiscard]] Outcome<> check_publishing(std::string_view exchange, std::string_view routing_key) const;
+  // These names are not scoped. A topic of JMS without wildcards has the rights of a queue of its name.
+  [[nodiscard]] Outcome<> check_address(Right right, std::string_view exchange, std::string_view key) const;
+  [[nodiscard]] Outcome<> check_publishing(std::string_view exchange, std::string_view routing_key) const {
+    return check_address(Right::write, exchange, routing_key);
+  }
   // It must be called for each frame. A refusal ends the connection.
   [[nodiscard]] Outcome<> check_memory(std::size_t growth = 0) const;
   [[nodiscard]] Client& client() const { return *client_; }
@@ -57,8 +60,9 @@ class Caller {
   Broker& broker;
   const std::uint64_t id;
   MemoryAccount memory;
-  std::size_t incomplete_bytes = 0;  // in AMQP 0-9-1, as their headers announce them
-  Loop::Task on_released;            // the last hold has ended
+  std::size_t incomplete_bytes = 0;       // in AMQP 0-9-1, as their headers announce them
+  std::set<std::string> no_local_queues;  // they do not get this connection's messages
+  Loop::Task on_released;                 // the last hold has ended
 
  private:
   struct Epoch;

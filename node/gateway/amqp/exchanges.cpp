@@ -94,6 +94,9 @@ void Exchanges::bind(const Binding& binding, const QueueRecord& queue, const Rep
     complete.exchange_id = exchange->id;
     complete.queue_id = target ? target->id : random_id();
     std::vector<TableChange> changes{{key_of(complete), std::string{}}};
+    // A gateway of release 0.3.0 does not predeclare this exchange, and would erase the binding.
+    if (visible(binding.exchange) == jms_exchange)
+      changes.push_back({exchange_kind + binding.exchange, encode(*exchange)});
     if (target == nullptr) {
       QueueRecord adopted = queue;
       adopted.id = complete.queue_id;

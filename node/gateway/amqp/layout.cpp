@@ -23,11 +23,9 @@ void Layout::apply(const std::string& key, const std::string* value) {
 // The predeclared exchanges have the same IDs in all hosts.
 const ExchangeRecord* Layout::exchange(std::string_view name) const {
   static const std::map<std::string_view, ExchangeRecord> predeclared{
-      {"amq.direct", {1, ExchangeType::direct, true}},
-      {"amq.fanout", {2, ExchangeType::fanout, true}},
-      {"amq.topic", {3, ExchangeType::topic, true}},
-      {"amq.headers", {4, ExchangeType::headers, true}},
-      {"amq.match", {5, ExchangeType::headers, true}}};
+      {"amq.direct", {1, ExchangeType::direct, true}}, {"amq.fanout", {2, ExchangeType::fanout, true}},
+      {"amq.topic", {3, ExchangeType::topic, true}},   {"amq.headers", {4, ExchangeType::headers, true}},
+      {"amq.match", {5, ExchangeType::headers, true}}, {jms_exchange, {6, ExchangeType::topic, true}}};
   if (const auto at = exchanges_.find(name); at != exchanges_.end()) return &at->second;
   const auto at = predeclared.find(visible(name));
   return at == predeclared.end() ? nullptr : &at->second;

@@ -42,22 +42,6 @@ constexpr std::array<Property<std::uint8_t>, 2> octet_properties{{
 
 bool has_flag(const Properties& properties, amqp_flags_t flag) { return (properties._flags & flag) != 0; }
 
-std::optional<Value> value_of(const amqp_field_value_t& field) {
-  if (const auto number = integer_of(field)) return Value{*number};
-  switch (field.kind) {
-    case 'V': return Value{};
-    case 't': return Value{field.value.boolean != 0};
-    case 'S': return Value{view(field.value.bytes)};
-    case 'x': return Value{bytes(view(field.value.bytes))};
-    case 'f':
-    case 'd': {
-      const double real = field.kind == 'f' ? static_cast<double>(field.value.f32) : field.value.f64;
-      return std::isfinite(real) ? std::optional{Value{real}} : std::nullopt;
-    }
-    default: return std::nullopt;
-  }
-}
-
 amqp_field_value_t field_of(const Value& value, char kind) {
   if (const auto* number = std::get_if<std::int64_t>(&value)) return integer_field(*number, kind);
   if (const auto* text = std::get_if<std::string_view>(&value)) return string_field(*text);
@@ -198,6 +182,22 @@ std::int64_t earlier_deaths(const amqp_table_t& headers, std::string_view queue,
 }
 
 }  // namespace
+
+std::optional<Value> value_of(const amqp_field_value_t& field) {
+  if (const auto number = integer_of(field)) return Value{*number};
+  switch (field.kind) {
+    case 'V': return Value{};
+    case 't': return Value{field.value.boolean != 0};
+    case 'S': return Value{view(field.value.bytes)};
+    case 'x': return Value{bytes(view(field.value.bytes))};
+    case 'f':
+    case 'd': {
+      const double real = field.kind == 'f' ? static_cast<double>(field.value.f32) : field.value.f64;
+      return std::isfinite(real) ? std::optional{Value{real}} : std::nullopt;
+    }
+    default: return std::nullopt;
+  }
+}
 
 EventForm::EventForm(const Message& message) : body_{message.body} {
   const Properties properties = decode_properties(pool_, message.properties).value_or(Properties{});

@@ -38,6 +38,8 @@ class EventForm {
   PublishOptions options_;
 };
 
+// Empty if no attribute can have this value.
+[[nodiscard]] std::optional<Value> value_of(const amqp_field_value_t& field);
 [[nodiscard]] Message message_of(const Event& event);
 
 struct Death {

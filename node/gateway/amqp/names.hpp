@@ -10,6 +10,8 @@
 namespace boato::gateway::amqp {
 
 constexpr std::string_view reserved_prefix = "amq.";
+// The topics of JMS are the routing keys of this exchange.
+constexpr std::string_view jms_exchange = "amq.jms";
 
 class VirtualHost {
  public:

@@ -55,6 +55,8 @@ Outcome<std::vector<std::string>> Poster::match() const {
   }
   if (is_dead_letter)
     for (const std::string& queue : queues_of_cycle(message)) std::erase(names, host.scoped(queue));
+  if (owner_.skipped_queues)
+    std::erase_if(names, [this](const std::string& name) { return owner_.skipped_queues->contains(name); });
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
   return names;

@@ -20,6 +20,7 @@ class Poster : public std::enable_shared_from_this<Poster> {
     // The message cannot be put at once. `full`: a queue has no room for it.
     std::function<void(bool full)> on_waiting;
     std::function<void()> on_idle;
+    const std::set<std::string>* skipped_queues = nullptr;
   };
   // It gets the number of queues. After a refusal, no receipt follows.
   using Routed = std::function<void(const Outcome<std::size_t>&, const Message&)>;

@@ -54,13 +54,20 @@ std::optional<Address> address_in(std::string_view text) {
 
 }  // namespace
 
-std::optional<Address> read_address(std::string_view text) {
+std::optional<Address> read_address(std::string_view text, bool is_topic) {
   std::optional<Address> address = address_in(text);
+  if (is_topic && !text.empty() && (!address || address->exchange.empty()))
+    address = Address{std::string{jms_exchange}, std::string{text}};
   if (!address) return address;
+  address->is_topic = is_topic || address->exchange == jms_exchange;
   const std::size_t key_size = address->key.value_or("").size();
   const bool is_valid = std::max(address->exchange.size(), key_size) <= short_string_max &&
                         (!address->exchange.empty() || key_size > 0);
   return is_valid ? address : std::nullopt;
+}
+
+std::string address_of_exchange(std::string_view name, std::string_view key) {
+  return "/exchanges/" + percent_encoded(name) + '/' + percent_encoded(key);
 }
 
 std::string address_of_queue(std::string_view name) { return "/queues/" + percent_encoded(name); }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/v1/connection.hpp"
 
+#include <boato/version.hpp>
+
 #include "node/gateway/amqp/v1/inbound.hpp"
 #include "node/gateway/amqp/v1/outbound.hpp"
 #include "node/gateway/common/fields.hpp"
@@ -154,8 +156,10 @@ void Connection::open() {
   caller_.client().set_label(
       printable(text_or_nothing(pn_connection_remote_container(connection)).substr(0, 64)));
   pn_connection_set_container(connection, caller_.broker.context.peer.name().c_str());
-  pn_data_fill(pn_connection_offered_capabilities(connection), "@T[s]", PN_SYMBOL, "ANONYMOUS-RELAY");
-  pn_data_fill(pn_connection_properties(connection), "{sS}", "product", "boato");
+  pn_data_fill(pn_connection_offered_capabilities(connection), "@T[ss]", PN_SYMBOL, "ANONYMOUS-RELAY",
+               "SHARED-SUBS");
+  pn_data_fill(pn_connection_properties(connection), "{sSsS}", "product", "boato", "version",
+               std::string{version}.c_str());
   const auto period = std::chrono::milliseconds{
       std::clamp<pn_millis_t>(pn_transport_get_remote_idle_timeout(driver_.transport) / 4 - 1, 50, 1000)};
   ticks_ = caller_.broker.context.loop.every(period, [this] {
@@ -182,16 +186,17 @@ void Connection::attach(pn_link_t* link) {
   terminus->resolve([this, link](const Outcome<>& resolved) { on_resolved(link, resolved); });
 }
 
+void Connection::refuse(pn_link_t* link, const Refusal& why) {
+  if ((pn_link_state(link) & PN_LOCAL_CLOSED) != 0) return;
+  set_condition(pn_link_condition(link), why);
+  pn_link_close(link);
+  caller_.broker.context.loop.defer(while_alive(this, [link](Connection& self) {
+    if (self.links_.contains(link) && (pn_link_state(link) & PN_LOCAL_CLOSED) != 0) self.links_.erase(link);
+  }));
+  process_soon();
+}
+
 void Connection::on_resolved(pn_link_t* link, const Outcome<>& resolved) {
-  const auto refuse = [this, link](const Refusal& why) {
-    if ((pn_link_state(link) & PN_LOCAL_CLOSED) != 0) return;
-    set_condition(pn_link_condition(link), why);
-    pn_link_close(link);
-    caller_.broker.context.loop.defer(while_alive(this, [link](Connection& self) {
-      if (self.links_.contains(link) && (pn_link_state(link) & PN_LOCAL_CLOSED) != 0) self.links_.erase(link);
-    }));
-    process_soon();
-  };
   const bool is_source = pn_link_is_sender(link);
   hold_.reset();
   pn_link_set_snd_settle_mode(link, pn_link_remote_snd_settle_mode(link));
@@ -200,12 +205,17 @@ void Connection::on_resolved(pn_link_t* link, const Outcome<>& resolved) {
   if (!resolved)
     pn_terminus_set_type(is_source ? pn_link_source(link) : pn_link_target(link), PN_UNSPECIFIED);
   pn_link_open(link);
-  if (!resolved) return refuse(resolved.error());
+  if (!resolved) return refuse(link, resolved.error());
   Attached& attached = links_.at(link);
-  LinkPort port{caller_, engine_, link, [this] { process_soon(); }, [this] { flush(); }, refuse};
+  LinkPort port{caller_,
+                engine_,
+                link,
+                [this] { process_soon(); },
+                [this] { flush(); },
+                std::bind_front(&Connection::refuse, this, link)};
   if (is_source)
-    attached.endpoint = std::make_shared<Outbound>(std::move(port), attached.terminus->store(),
-                                                   attached.terminus->selector());
+    attached.endpoint =
+        std::make_shared<Outbound>(std::move(port), attached.terminus->store(), attached.terminus->options());
   else
     attached.endpoint = std::make_shared<Inbound>(std::move(port), attached.terminus->address());
   attached.endpoint->on_flow();
@@ -214,13 +224,26 @@ void Connection::on_resolved(pn_link_t* link, const Outcome<>& resolved) {
 // The answers to a detach and a close say that the earlier transfers and outcomes have taken effect.
 void Connection::detach(pn_link_t* link, bool closes) {
   hold_ = caller_.hold();
+  const auto at = links_.find(link);
+  const bool ends_terminus = closes && at != links_.end() && (pn_link_state(link) & PN_LOCAL_ACTIVE) != 0;
+  const std::string subscription = ends_terminus ? at->second.terminus->durable_queue() : "";
   if (pn_link_is_sender(link)) links_.erase(link);
+  if (!subscription.empty()) unsubscribe(link, subscription);
   caller_.after_pending(while_alive(this, [link, closes](Connection& self) {
     self.links_.erase(link);
     closes ? pn_link_close(link) : pn_link_detach(link);
     pn_link_free(link);
     self.hold_.reset();
   }));
+}
+
+void Connection::unsubscribe(pn_link_t* link, const std::string& queue) {
+  caller_.no_local_queues.erase(queue);
+  caller_.broker.admin.remove(
+      queue, caller_.id, {.if_unused = true},
+      while_alive(this, [link, work = caller_.pending()](Connection&, const Outcome<std::uint64_t>& removed) {
+        if (!removed) set_condition(pn_link_condition(link), removed.error());
+      }));
 }
 
 void Connection::end(pn_session_t* session) {
@@ -254,8 +277,11 @@ void Connection::wake_links() {
 
 void Connection::on_second() {
   caller_.memory.enforce_budget();
-  for (const auto& [link, attached] : links_)
-    if (attached.endpoint) attached.endpoint->on_second();
+  for (const auto& [link, attached] : links_) {
+    if (!attached.endpoint || !pn_link_is_sender(link)) continue;
+    const Outcome<> allowed = attached.terminus->check_rights();
+    allowed ? attached.endpoint->on_flow() : refuse(link, allowed.error());
+  }
   if (const auto since = caller_.held_since();
       hold_ && since && Clock::now() - *since > std::chrono::seconds{30})
     fail({AMQP_RESOURCE_ERROR, "the replicas did not answer within 30 s"});

@@ -42,6 +42,8 @@ class Connection final : public Session, public std::enable_shared_from_this<Con
   void open();
   void attach(pn_link_t* link);
   void on_resolved(pn_link_t* link, const Outcome<>& resolved);
+  void refuse(pn_link_t* link, const Refusal& why);
+  void unsubscribe(pn_link_t* link, const std::string& queue);
   void detach(pn_link_t* link, bool closes);
   void end(pn_session_t* session);
   void close();

@@ -6,17 +6,14 @@
 #include "node/gateway/common/metadata.hpp"
 
 #include <proton/codec.h>
-#include <proton/message.h>
 
 #include <charconv>
 #include <deque>
-#include <memory>
 
 namespace boato::gateway::amqp::v1 {
 namespace {
 
 using Properties = amqp_basic_properties_t;
-using ProtonMessage = std::unique_ptr<pn_message_t, decltype(&pn_message_free)>;
 
 constexpr std::string_view sections_header = "x-amqp-1.0", body_header = "x-amqp-1.0-body";
 // The properties of AMQP 0-9-1 must fit into a frame, and they may hold the sections twice.
@@ -45,6 +42,10 @@ class Fields {
   void read(pn_message_t* from);
   void add_header(std::string_view name, const amqp_field_value_t& value) {
     headers_.push_back({raw(name), value});
+  }
+  [[nodiscard]] std::int64_t number(std::string_view header) {
+    const amqp_field_value_t* field = find_field(table_of(headers_), header);
+    return field != nullptr ? integer_of(*field).value_or(0) : 0;
   }
   // The fields give the same message back.
   [[nodiscard]] bool are_complete() const { return complete_; }
@@ -75,15 +76,7 @@ void Fields::set_id(amqp_flags_t flag, amqp_bytes_t Properties::*member, const p
   complete_ = complete_ && (id.type == PN_NULL || id.type == PN_STRING);
   if (id.type == PN_STRING || id.type == PN_BINARY) set_text(flag, member, text_of(id.u.as_bytes));
   if (id.type == PN_ULONG) set_text(flag, member, std::to_string(id.u.as_ulong));
-  if (id.type != PN_UUID) return;
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text = "urn:uuid:";
-  for (std::size_t index = 0; const char byte : id.u.as_uuid.bytes) {
-    if (index >= 4 && index <= 10 && index % 2 == 0) text += '-';
-    text += {digits[static_cast<unsigned char>(byte) >> 4], digits[byte & 15]};
-    ++index;
-  }
-  set_text(flag, member, text);
+  if (id.type == PN_UUID) set_text(flag, member, "urn:uuid:" + uuid_text(id.u.as_uuid));
 }
 
 std::optional<amqp_field_value_t> Fields::field_of(const pn_atom_t& atom) {
@@ -284,7 +277,23 @@ void write_annotations(pn_message_t* to, const Message& message, const Propertie
   pn_data_exit(map);
 }
 
+std::optional<std::string_view> text_header(const Properties& properties, std::string_view name) {
+  const amqp_field_value_t* field = find_field(properties.headers, name);
+  return field != nullptr ? string_of(*field) : std::nullopt;
+}
+
 }  // namespace
+
+std::string uuid_text(const pn_uuid_t& uuid) {
+  constexpr std::string_view digits = "0123456789abcdef";
+  std::string text;
+  for (std::size_t index = 0; const char byte : uuid.bytes) {
+    if (index >= 4 && index <= 10 && index % 2 == 0) text += '-';
+    text += {digits[static_cast<unsigned char>(byte) >> 4], digits[byte & 15]};
+    ++index;
+  }
+  return text;
+}
 
 Outcome<Converted> read_message(std::string_view encoded) {
   const auto parts = split_sections(encoded);
@@ -307,6 +316,11 @@ Outcome<Converted> read_message(std::string_view encoded) {
                    std::string{text_of(pn_message_get_user_id(from))}};
   Fields fields;
   fields.read(from);
+  constexpr std::int64_t jms_topic = 1, jms_temporary_topic = 3;
+  const std::int64_t destination = fields.number("x-opt-jms-dest");
+  result.is_for_topic = destination == jms_topic || destination == jms_temporary_topic;
+  result.asks_for_delay =
+      fields.number("x-opt-delivery-time") > 0 || fields.number("x-opt-delivery-delay") > 0;
   if (const std::string_view kind = read_body({body, parts->end()}, result.message.body); !kind.empty())
     fields.add_header(body_header, string_field(kind));
   amqp_field_value_t sections = string_field(bare);
@@ -318,14 +332,10 @@ Outcome<Converted> read_message(std::string_view encoded) {
   return result;
 }
 
-std::string write_message(const Message& message, std::uint64_t earlier_tries) {
+ProtonMessage metadata_of(const Message& message, std::uint64_t earlier_tries) {
   Pool pool;
   const Properties from = decode_properties(pool, message.properties).value_or(Properties{});
-  const auto header = [&](std::string_view name) {
-    const amqp_field_value_t* field = find_field(from.headers, name);
-    return field != nullptr ? string_of(*field) : std::nullopt;
-  };
-  const auto sections = header(sections_header);
+  const auto sections = text_header(from, sections_header);
   ProtonMessage to = decode_metadata(sections.value_or(""));
   const bool has_sections = sections && to;
   if (!to) to = decode_metadata({});
@@ -340,7 +350,11 @@ std::string write_message(const Message& message, std::uint64_t earlier_tries) {
   if ((from._flags & AMQP_BASIC_PRIORITY_FLAG) != 0) pn_message_set_priority(to.get(), from.priority);
   pn_message_set_delivery_count(to.get(), static_cast<std::uint32_t>(earlier_tries));
   pn_message_set_first_acquirer(to.get(), earlier_tries == 0);
+  return to;
+}
 
+std::string write_message(const Message& message, std::uint64_t earlier_tries) {
+  const ProtonMessage to = metadata_of(message, earlier_tries);
   std::string out;
   for (std::size_t room = 512; out.empty(); room *= 4) {
     out.resize(room);
@@ -349,7 +363,9 @@ std::string write_message(const Message& message, std::uint64_t earlier_tries) {
     out.resize(error == 0 ? size : 0);
     if (error != PN_OVERFLOW) break;
   }
-  write_body(out, header(body_header).value_or(""), message.body);
+  Pool pool;
+  const Properties from = decode_properties(pool, message.properties).value_or(Properties{});
+  write_body(out, text_header(from, body_header).value_or(""), message.body);
   return out;
 }
 

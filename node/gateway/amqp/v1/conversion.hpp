@@ -6,14 +6,24 @@
 
 #include "node/gateway/amqp/message.hpp"
 
+#include <proton/message.h>
+
+#include <memory>
+
 namespace boato::gateway::amqp::v1 {
+
+using ProtonMessage = std::unique_ptr<pn_message_t, decltype(&pn_message_free)>;
 
 struct Converted {
   Message message;  // without an exchange and a routing key
   std::string to, subject, user;
+  bool is_for_topic = false, asks_for_delay = false;  // by its annotations
 };
 
 [[nodiscard]] Outcome<Converted> read_message(std::string_view encoded);
+// All sections before the body.
+[[nodiscard]] ProtonMessage metadata_of(const Message& message, std::uint64_t earlier_tries);
+[[nodiscard]] std::string uuid_text(const pn_uuid_t& uuid);
 [[nodiscard]] std::string write_message(const Message& message, std::uint64_t earlier_tries);
 
 }  // namespace boato::gateway::amqp::v1

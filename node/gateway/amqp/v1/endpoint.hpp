@@ -27,7 +27,6 @@ class Endpoint {
   virtual void on_delivery(pn_delivery_t* delivery, std::string_view payload) = 0;
   // The link's credit, the session's window or the room in the socket may have changed.
   virtual void on_flow() {}
-  virtual void on_second() {}
 };
 
 inline void set_condition(pn_condition_t* condition, const Refusal& why) {

@@ -16,7 +16,7 @@ Inbound::Inbound(LinkPort port, std::optional<Address> address)
       poster_{port_.caller.broker.make_poster({[this](bool) {
                                                  if (!hold_) hold_ = port_.caller.hold();
                                                },
-                                               [this] { hold_.reset(); }})} {
+                                               [this] { hold_.reset(); }, &port_.caller.no_local_queues})} {
   pn_link_flow(port_.link, sender_credit);
 }
 
@@ -53,10 +53,11 @@ void Inbound::on_delivery(pn_delivery_t* delivery, std::string_view payload) {
   post(delivery, take_input());
 }
 
-Outcome<Posting> Inbound::posting_of(std::string_view encoded) const {
+Outcome<Inbound::Addressed> Inbound::posting_of(std::string_view encoded) const {
   auto converted = read_message(encoded);
   if (!converted) return converted.error();
-  const std::optional<Address> address = address_ ? address_ : read_address(converted->to);
+  const std::optional<Address> address =
+      address_ ? address_ : read_address(converted->to, converted->is_for_topic);
   if (!address) return Refusal{AMQP_INVALID_PATH, named("the message has no valid address in", "to")};
   Message& message = converted->message;
   message.exchange = address->exchange;
@@ -69,7 +70,9 @@ Outcome<Posting> Inbound::posting_of(std::string_view encoded) const {
                    named("the user ID", converted->user) + " is not the user who logged in"};
   if (const auto allowed = caller.check_publishing(message.exchange, message.routing_key); !allowed)
     return allowed.error();
-  return Posting{caller.host(), std::move(message)};
+  if (converted->asks_for_delay)
+    caller.broker.warnings.ignored("the annotations 'x-opt-delivery-time' and 'x-opt-delivery-delay'");
+  return Addressed{{caller.host(), std::move(message)}, address->is_topic};
 }
 
 void Inbound::post(pn_delivery_t* delivery, std::string_view encoded) {
@@ -79,9 +82,10 @@ void Inbound::post(pn_delivery_t* delivery, std::string_view encoded) {
   ++counts.messages_in;
   const bool is_answered = !pn_delivery_settled(delivery);
   const auto outcome = std::make_shared<std::uint64_t>(PN_ACCEPTED);
-  const auto routed = [=, this, &counts](const Outcome<std::size_t>& queues, const Message&) {
+  const auto routed = [=, this, &counts, is_for_topic = posting->is_for_topic](
+                          const Outcome<std::size_t>& queues, const Message&) {
     if (!queues) return reject(delivery, queues.error(), "refused");
-    if (*queues > 0) return;
+    if (*queues > 0 || is_for_topic) return;
     *outcome = PN_RELEASED;
     if (!is_answered) ++counts.drops["unroutable"];
   };
@@ -95,7 +99,7 @@ void Inbound::post(pn_delivery_t* delivery, std::string_view encoded) {
     self->reject(delivery, refusal_for(receipt.error()),
                  concerns_one_queue(receipt.error()) ? cause : "refused");
   };
-  poster_->post(std::move(*posting), routed, done);
+  poster_->post(std::move(posting->posting), routed, done);
 }
 
 // Only closing the link can tell a client that wants no outcome. One queue that is full or gone is no reason

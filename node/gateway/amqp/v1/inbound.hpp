@@ -21,7 +21,12 @@ class Inbound final : public Endpoint, public std::enable_shared_from_this<Inbou
   }
 
  private:
-  [[nodiscard]] Outcome<Posting> posting_of(std::string_view encoded) const;
+  struct Addressed {
+    Posting posting;
+    bool is_for_topic = false;
+  };
+
+  [[nodiscard]] Outcome<Addressed> posting_of(std::string_view encoded) const;
   void post(pn_delivery_t* delivery, std::string_view encoded);
   void settle(pn_delivery_t* delivery, std::uint64_t outcome);
   void reject(pn_delivery_t* delivery, const Refusal& why, std::string_view drop);

@@ -15,15 +15,17 @@ Feed::Opener opener_of(Loop& loop, const StorePtr& store, const std::optional<Se
 
 }  // namespace
 
-Outbound::Outbound(LinkPort port, StorePtr store, const std::optional<Selector>& selector)
+Outbound::Outbound(LinkPort port, StorePtr store, const SourceOptions& options)
     : port_{std::move(port)},
       store_{std::move(store)},
-      feed_{opener_of(port_.caller.broker.context.loop, store_, selector),
+      feed_{opener_of(port_.caller.broker.context.loop, store_, options.selector),
             port_.caller.broker.feed_options(store_->record()), [this] { on_flow(); },
             [this] {
               port_.fail({AMQP_NOT_FOUND, named("queue", store_->record().name) + " was deleted"});
             }} {
+  consumer_->priority = options.priority;
   feed_.add(consumer_);
+  feed_.refill(room());
 }
 
 Outbound::~Outbound() {
@@ -41,11 +43,6 @@ Outbound::~Outbound() {
 void Outbound::on_flow() {
   if (std::exchange(pump_due_, true)) return;
   port_.caller.broker.context.loop.defer(while_alive(this, [](Outbound& self) { self.pump(); }));
-}
-
-void Outbound::on_second() {
-  const auto allowed = port_.caller.check_queue(Caller::Right::read, store_->record().name);
-  allowed ? on_flow() : port_.fail(allowed.error());
 }
 
 std::size_t Outbound::room() const {
@@ -155,6 +152,8 @@ void Outbound::settle(const DeliveryPtr& message, pn_delivery_t* delivery, const
   const std::uint64_t state = pn_delivery_remote_state(delivery);
   pn_disposition_t* remote = pn_delivery_remote(delivery);
   if (state == PN_ACCEPTED) return message->ack(done);
+  if (state == PN_MODIFIED && pn_data_size(pn_disposition_annotations(remote)) > 1)
+    port_.caller.broker.warnings.ignored("the annotations of the outcome 'modified'");
   if (state == PN_REJECTED || (state == PN_MODIFIED && pn_disposition_is_undeliverable(remote)))
     return port_.caller.broker.dead_letters.reject(message, done);
   if (state == PN_RELEASED || (state == PN_MODIFIED && !pn_disposition_is_failed(remote)))

@@ -4,19 +4,18 @@
 
 #include "node/gateway/amqp/feed.hpp"
 #include "node/gateway/amqp/v1/endpoint.hpp"
-#include "node/gateway/amqp/v1/selection.hpp"
+#include "node/gateway/amqp/v1/source_options.hpp"
 
 namespace boato::gateway::amqp::v1 {
 
 class Outbound final : public Endpoint, public std::enable_shared_from_this<Outbound> {
  public:
   // The census has counted the consumer.
-  Outbound(LinkPort port, StorePtr store, const std::optional<Selector>& selector);
+  Outbound(LinkPort port, StorePtr store, const SourceOptions& options);
   ~Outbound() override;
 
   void on_delivery(pn_delivery_t* delivery, std::string_view payload) override;
   void on_flow() override;
-  void on_second() override;
 
  private:
   struct Transfer {

@@ -2,6 +2,7 @@
 #include "node/gateway/amqp/v1/selection.hpp"
 
 #include "node/gateway/amqp/catalog.hpp"
+#include "node/gateway/amqp/v1/jms_headers.hpp"
 #include "overlay/interest/payload_values.hpp"
 
 namespace boato::gateway::amqp::v1 {
@@ -13,13 +14,24 @@ const auto unobserved = [](const Result<void>&) {};
 
 }  // namespace
 
-bool satisfies(const Message& message, const Predicate& predicate) {
+bool satisfies(const Delivery& delivery, const Selector& selector) {
+  const Message message = delivery.message();
   EventForm event{message};
   std::vector<Attribute>& attributes = event.options().attributes;
-  std::ranges::sort(attributes, {}, &Attribute::name);
   Pool pool;
-  const std::string_view type =
-      view(decode_properties(pool, message.properties).value_or(amqp_basic_properties_t{}).content_type);
+  const auto properties = decode_properties(pool, message.properties).value_or(amqp_basic_properties_t{});
+  for (const amqp_table_entry_t& header : entries_of(properties.headers))
+    if (const auto value = value_of(header.value); value && !view(header.key).starts_with("amqp_"))
+      attributes.push_back({view(header.key), *value});
+  std::optional<JmsHeaders> jms;
+  if (selector.text.find("JMS") != std::string::npos)
+    std::ranges::copy(jms.emplace(message, delivery.earlier_tries()).attributes(),
+                      std::back_inserter(attributes));
+  std::ranges::stable_sort(attributes, {}, &Attribute::name);
+  attributes.erase(std::unique(attributes.begin(), attributes.end(),
+                               [](const Attribute& a, const Attribute& b) { return a.name == b.name; }),
+                   attributes.end());
+  const std::string_view type = view(properties.content_type);
   PayloadValues payload;
   payload.look_at(type, message.body);
   EventFacts facts;
@@ -27,7 +39,7 @@ bool satisfies(const Message& message, const Predicate& predicate) {
   facts.type = type;
   facts.size = static_cast<std::int64_t>(message.body.size());
   facts.payload = &payload;
-  return predicate.matches({attributes, &facts});
+  return selector.predicate->matches({attributes, &facts});
 }
 
 Selection::Selection(Loop& loop, StorePtr store, Selector selector, TapOptions options)
@@ -53,7 +65,7 @@ void Selection::update() {
 }
 
 void Selection::on_delivery(const DeliveryPtr& delivery) {
-  if (satisfies(delivery->message(), *selector_.predicate)) return options_.on_delivery(delivery);
+  if (satisfies(*delivery, selector_)) return options_.on_delivery(delivery);
   ++skipped_;
   idle_checks_ = 0;
   if (selector_.discards) {
@@ -61,7 +73,10 @@ void Selection::on_delivery(const DeliveryPtr& delivery) {
   } else if (!resting_) {
     held_.push_back(delivery);
     held_bytes_ += delivery->size();
-    if (held_.size() >= held_messages_max || held_bytes_ >= held_bytes_max) return rest();
+    if (held_.size() >= held_messages_max || held_bytes_ >= held_bytes_max) {
+      selector_.on_incomplete_search();
+      return rest();
+    }
     if (held_.size() == 1) check_later();
   }
   update();

@@ -11,11 +11,14 @@ namespace boato::gateway::amqp::v1 {
 
 struct Selector {
   std::shared_ptr<const Predicate> predicate;
+  std::string text;
+  std::function<void()> on_incomplete_search;
   bool discards = false;  // the queue has no other consumers, so the other messages are acknowledged
 };
 
-// The predicate sees the message as a native subscriber of the queue would.
-[[nodiscard]] bool satisfies(const Message& message, const Predicate& predicate);
+// The predicate sees the message as a native subscriber of the queue would. It also sees the header fields
+// of JMS, and the headers that fit into no attribute.
+[[nodiscard]] bool satisfies(const Delivery& delivery, const Selector& selector);
 
 class Selection final : public Tap, public std::enable_shared_from_this<Selection> {
  public:
