@@ -3,7 +3,6 @@
 #pragma once
 
 #include "node/gateway/amqp/dead_letters.hpp"
-#include "node/gateway/amqp/feed.hpp"
 #include "node/gateway/amqp/memory.hpp"
 #include "node/gateway/amqp/queue_admin.hpp"
 #include "node/gateway/amqp/warnings.hpp"
@@ -43,11 +42,6 @@ struct Broker {
     if (!queue.arguments.single_consumer || asked == 0) return asked;
     warnings.ignored("consumer priorities in a queue with x-single-active-consumer");
     return 0;
-  }
-  // For a consumer that the census has counted.
-  [[nodiscard]] Feed::Options feed_options(const QueueRecord& queue) const {
-    return {limits.buffered_max, limits.held_max, queue.arguments.single_consumer, queue.arguments.drops_head,
-            census.ranking(queue.name)};
   }
 
   Context& context;

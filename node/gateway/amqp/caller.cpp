@@ -61,6 +61,12 @@ void Caller::after_pending(Loop::Task task) {
   epoch_.reset();
 }
 
+Feed::Options Caller::feed_options(const QueueRecord& queue) {
+  return {broker.limits.buffered_max,        broker.limits.held_max,
+          queue.arguments.single_consumer,   queue.arguments.drops_head,
+          broker.census.ranking(queue.name), &memory};
+}
+
 Outcome<> Caller::check_memory(std::size_t growth) const {
   if (!memory.has_room_for(growth))
     return Refusal{AMQP_RESOURCE_ERROR,

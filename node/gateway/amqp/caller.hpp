@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/gateway/amqp/broker.hpp"
+#include "node/gateway/amqp/feed.hpp"
 
 namespace boato::gateway::amqp {
 
@@ -55,6 +56,8 @@ class Caller {
   }
   // It must be called for each frame. A refusal ends the connection.
   [[nodiscard]] Outcome<> check_memory(std::size_t growth = 0) const;
+  // For a consumer that the census has counted.
+  [[nodiscard]] Feed::Options feed_options(const QueueRecord& queue);
   [[nodiscard]] Client& client() const { return *client_; }
 
   Broker& broker;

@@ -268,6 +268,10 @@ void Channel::declare_queue(const amqp_queue_declare_t& declare) {
   if (declare.exclusive != 0) wanted.exclusive_to = link_.id;
   if (!passes(link_.check_queue(Right::any, wanted.name))) return;
   broker_.warnings.check_arguments("queue", declare.arguments);
+  if (!wanted.owner && !arguments->drops_head && (arguments->max_length > 0U || arguments->max_bytes > 0U))
+    broker_.warnings.ignored(
+        "that 'reject-publish' exempts unacknowledged messages: they count towards the limits of a "
+        "replicated queue");
   // Without a key of its own, the default exchange gives a dead letter to the queue that its first key names.
   if (arguments->dead_exchange &&
       !passes(link_.check_publishing(*arguments->dead_exchange, arguments->dead_key.value_or("any queue"))))

@@ -30,7 +30,7 @@ void Consumers::add(Consumer consumer, std::function<void()> started) {
   const bool is_first = !feed;
   if (is_first)
     feed = std::make_shared<Feed>([store](const TapOptions& options) { return store->tap(options); },
-                                  port_.link.broker.feed_options(store->record()), [this] { wake(); },
+                                  port_.link.feed_options(store->record()), [this] { wake(); },
                                   [this, key = store.get()] { revoke(key); });
   consumer.prefetch = consumer.no_ack ? 0U : consumer_prefetch_;
   consumer.feed = feed;
@@ -91,7 +91,7 @@ void Consumers::wake() {
 }
 
 std::size_t Consumers::room() const {
-  if (prefetched_ > 0 && port_.link.memory.has_too_many_unacked()) return 0;
+  if (prefetched_ > 0 && port_.link.memory.is_full(port_.link.memory.unacked)) return 0;
   if (channel_prefetch_ == 0) return Feed::unlimited;
   return channel_prefetch_ - std::min<std::size_t>(channel_prefetch_, prefetched_);
 }

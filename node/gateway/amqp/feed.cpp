@@ -66,7 +66,7 @@ std::size_t Feed::rank(std::size_t room) {
   if (empty()) return 0;
   const std::size_t most = wanted(room);
   Ranking::Standing standing{tiers_.begin()->first, tiers_.rbegin()->first};
-  if (most > 0 && buffer_.empty()) standing.ready = *with_credit_.rbegin();
+  if (most > 0 && buffer_.empty() && !paused_) standing.ready = *with_credit_.rbegin();
   options_.ranking->report(this, standing, on_ready_);
   if (most == 0 || standing.lowest >= options_.ranking->floor()) return most;
   const Ranking::Priority top = *with_credit_.rbegin();
@@ -86,8 +86,6 @@ std::uint64_t Feed::batch_end() const {
 }
 
 void Feed::refill(std::size_t room) {
-  if (const bool pause = paused_ ? !buffer_.empty() : buffered_ > options_.pause_at; pause != paused_)
-    tap_->set_paused(paused_ = pause);
   TapLimits limits{static_cast<std::uint32_t>(std::min(unsettled_ + rank(room), unlimited))};
   if (limits.window > standing_window_max) limits.count = batch_end();
   if (!tap_)
@@ -95,12 +93,23 @@ void Feed::refill(std::size_t room) {
   else if (limits != limits_)
     tap_->set_limits(limits);
   limits_ = limits;
+  const bool is_full = options_.memory != nullptr && options_.memory->is_full(options_.memory->waiting);
+  if (const bool pause = is_full || (paused_ ? !buffer_.empty() : buffered_ > options_.pause_at);
+      pause != paused_)
+    tap_->set_paused(paused_ = pause);
+}
+
+void Feed::set_buffered(std::size_t size) {
+  const std::size_t before = std::exchange(buffered_, size);
+  if (options_.memory == nullptr) return;
+  options_.memory->waiting.remove(before);
+  options_.memory->waiting.add(size);
 }
 
 void Feed::on_delivery(DeliveryPtr delivery) {
   if (++received_ % size_period == 0) largest_before_ = std::exchange(largest_, 0);
   largest_ = std::max(largest_, delivery->size() + 1);
-  buffered_ += delivery->size();
+  set_buffered(buffered_ + delivery->size());
   buffer_.push_back(std::move(delivery));
   on_ready_();
 }
@@ -113,7 +122,7 @@ std::pair<DeliveryPtr, ConsumerPtr> Feed::next(std::size_t room) {
   std::pair turn{std::move(buffer_.front()), std::move(line.front())};
   buffer_.pop_front();
   line.pop_front();
-  buffered_ -= turn.first->size();
+  set_buffered(buffered_ - turn.first->size());
   turn.second->in_line = false;
   if (!turn.second->no_ack) {
     ++turn.second->unacked;
@@ -126,13 +135,14 @@ std::pair<DeliveryPtr, ConsumerPtr> Feed::next(std::size_t room) {
 
 void Feed::give_back_surplus(std::size_t room, const Done& done) {
   for (refill(room); has_surplus(room); buffer_.pop_back()) {
-    buffered_ -= buffer_.back()->size();
+    set_buffered(buffered_ - buffer_.back()->size());
     buffer_.back()->release(done);
   }
 }
 
 void Feed::close(const Done& done) {
   tap_.reset();
+  set_buffered(0);
   for (const DeliveryPtr& delivery : std::exchange(buffer_, {})) delivery->release(done);
 }
 

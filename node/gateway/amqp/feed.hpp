@@ -3,6 +3,7 @@
 // and in turn.
 #pragma once
 
+#include "node/gateway/amqp/memory.hpp"
 #include "node/gateway/amqp/ranking.hpp"
 #include "node/gateway/amqp/store.hpp"
 
@@ -38,6 +39,7 @@ class Feed {
     bool single_consumer = false;
     bool drops_head = false;  // the queue drops what a small first batch would leave
     std::shared_ptr<Ranking> ranking = std::make_shared<Ranking>();
+    MemoryAccount* memory = nullptr;  // it counts the buffer until close()
   };
   static constexpr std::size_t unlimited = UINT32_MAX, standing_window_max = 64;
   // A surplus goes back to the queue when its channel has taken nothing for so long.
@@ -83,6 +85,7 @@ class Feed {
   void add_credit(const Consumer& consumer, std::int64_t change);
   [[nodiscard]] std::size_t wanted(std::size_t room) const;
   [[nodiscard]] std::uint64_t batch_end() const;
+  void set_buffered(std::size_t size);
   void line_up(const ConsumerPtr& consumer);
   void on_delivery(DeliveryPtr delivery);
 

@@ -89,11 +89,11 @@ class LocalQueue::Held final : public Delivery {
 Result<void> LocalQueue::put(const Message& message, const Done& done) {
   const std::size_t size = footprint(message);
   const QueueArguments& arguments = record().arguments;
-  const bool at_limit = unsettled_ >= arguments.max_length.value_or(UINT64_MAX) ||
+  const bool at_limit = arguments.max_length == 0U ||
+                        (arguments.max_length && waiting_.size() >= *arguments.max_length + credit()) ||
                         waiting_bytes_ + message.body.size() > arguments.max_bytes.value_or(UINT64_MAX);
   if ((at_limit && !arguments.drops_head) || bytes_ >= host_.bytes_max / 4 || *host_.bytes >= host_.bytes_max)
     return Error{Errc::queue_full, named("queue", record().name) + " is full"};
-  ++unsettled_;
   bytes_ += size;
   *host_.bytes += size;
   Entry entry{message};
@@ -103,7 +103,7 @@ Result<void> LocalQueue::put(const Message& message, const Done& done) {
         std::chrono::steady_clock::now() +
         (entry.is_immediate ? batch_grace : std::max<Duration>(*ttl, std::chrono::milliseconds{5}));
   }
-  if (entry.is_immediate && !has_spare_credit()) {
+  if (entry.is_immediate && credit() <= waiting_.size()) {
     bury(std::move(entry), "expired");
   } else {
     const std::uint64_t priority =
@@ -116,15 +116,14 @@ Result<void> LocalQueue::put(const Message& message, const Done& done) {
   return {};
 }
 
-bool LocalQueue::has_spare_credit() const {
-  std::uint64_t credit = 0;
+std::uint64_t LocalQueue::credit() const {
+  std::uint64_t sum = 0;
   for (const auto& weak : outlets_)
-    if (const auto outlet = weak.lock()) credit += outlet->credit();
-  return credit > waiting_.size();
+    if (const auto outlet = weak.lock()) sum += outlet->credit();
+  return sum;
 }
 
 void LocalQueue::forget(const Entry& entry) {
-  --unsettled_;
   bytes_ -= footprint(entry.message);
   *host_.bytes -= footprint(entry.message);
 }

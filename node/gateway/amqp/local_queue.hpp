@@ -44,8 +44,8 @@ class LocalQueue final : public QueueStore, public std::enable_shared_from_this<
   class Outlet;
   class Held;
 
-  // A consumer has credit for one more message than those that wait.
-  [[nodiscard]] bool has_spare_credit() const;
+  // Of all consumers. They get so many waiting messages at the end of this iteration.
+  [[nodiscard]] std::uint64_t credit() const;
   void schedule();
   void dispatch();
   void expire();
@@ -59,7 +59,7 @@ class LocalQueue final : public QueueStore, public std::enable_shared_from_this<
   const LocalQueueHost host_;
   Entries waiting_;
   std::deque<std::weak_ptr<Outlet>> outlets_;  // the next in turn is first
-  std::uint64_t arrivals_ = 0, unsettled_ = 0;
+  std::uint64_t arrivals_ = 0;
   std::size_t bytes_ = 0, waiting_bytes_ = 0;  // in memory, and of the waiting bodies
   bool scheduled_ = false, closed_ = false;
   Loop::Handle expiry_;

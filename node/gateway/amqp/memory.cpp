@@ -16,6 +16,7 @@ MemoryAccount::MemoryAccount(MemoryBudget& budget, Client& client)
     : state{budget.state},
       buffers{budget.buffers},
       unacked{budget.unacked},
+      waiting{budget.waiting},
       budget_{budget},
       client_{client} {
   budget_.accounts.insert(this);
@@ -25,9 +26,9 @@ bool MemoryAccount::has_room_for(std::size_t size) const {
   return state.bytes() + size <= std::max(budget_.bytes_max / 4, least_share_bytes);
 }
 
-bool MemoryAccount::has_too_many_unacked() const {
-  return unacked.bytes() >= budget_.bytes_max / 4 ||
-         (unacked.bytes() >= least_share_bytes && budget_.unacked >= budget_.bytes_max);
+bool MemoryAccount::is_full(const Meter& meter) const {
+  return meter.bytes() > budget_.bytes_max / 4 ||
+         (meter.bytes() >= least_share_bytes && meter.total() >= budget_.bytes_max);
 }
 
 // Buffers have the same limit as those of the sockets, and always room for the largest message.

@@ -14,7 +14,7 @@ class MemoryAccount;
 // All connections of the gateway.
 struct MemoryBudget {
   std::size_t bytes_max = 0;
-  std::size_t state = 0, buffers = 0, unacked = 0;
+  std::size_t state = 0, buffers = 0, unacked = 0, waiting = 0;
   std::set<const MemoryAccount*> accounts{};
 };
 
@@ -35,6 +35,7 @@ class Meter {
     total_ -= size;
   }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
+  [[nodiscard]] std::size_t total() const { return total_; }
 
  private:
   std::size_t& total_;
@@ -50,14 +51,14 @@ class MemoryAccount {
 
   // Whether the state may grow by so many bytes.
   [[nodiscard]] bool has_room_for(std::size_t size) const;
-  // The connection gets no further messages until it has acknowledged some.
-  [[nodiscard]] bool has_too_many_unacked() const;
+  // For `unacked` and `waiting`: the connection gets no further messages until this meter falls.
+  [[nodiscard]] bool is_full(const Meter& meter) const;
   // If all connections together exceed the budget, it closes those that hold the most.
   void enforce_budget() const;
 
-  Meter state;    // channels, consumers, transactions, sessions and links
-  Meter buffers;  // incomplete messages, and Proton's deliveries
-  Meter unacked;
+  Meter state;             // channels, consumers, transactions, sessions and links
+  Meter buffers;           // incomplete messages, and Proton's deliveries
+  Meter unacked, waiting;  // messages that were sent, and those that wait for that
 
  private:
   void close_largest(Meter MemoryAccount::*kind, std::size_t excess) const;

@@ -114,7 +114,11 @@ class ReplicatedQueue::Leased final : public Delivery {
   [[nodiscard]] std::optional<Death> death() const override { return death_of(event_); }
   [[nodiscard]] std::size_t size() const override { return event_.payload().size(); }
   [[nodiscard]] std::uint64_t earlier_tries() const override { return earlier_tries_; }
-  void ack(const Done& done) override { take().ack(store_->loop_.here(done)); }
+  void ack(const Done& done) override {
+    take().ack([answer = store_->loop_.here(done), counted = store_->acks_](const Result<void>& acked) {
+      answer(acked);
+    });
+  }
   // A message whose time to live is 0 expires during the delay.
   void requeue(Duration delay, const Done& done) override {
     take().nack(is_immediate() ? 2 * batch_grace : delay, store_->loop_.here(done));
@@ -158,7 +162,9 @@ Result<void> ReplicatedQueue::put(const Message& message, const Done& done) {
   options.oversize = true;
   // For boato, a time to live of 0 is none.
   if (const auto ttl = ttl_of(message))
-    options.publish.ttl = *ttl > Duration{0} ? *ttl : has_batches_() ? batch_grace : Duration{1};
+    options.publish.ttl = *ttl > Duration{0}                        ? *ttl
+                          : acks_.use_count() > 1 || has_batches_() ? batch_grace
+                                                                    : Duration{1};
   options.publish.on_receipt = [inbox = loop_.inbox(), queue = queue_, done](const Result<Receipt>& receipt) {
     inbox->post(
         [done, result = receipt || was_removed(queue) ? Result<void>{} : receipt.error()] { done(result); });

@@ -39,6 +39,8 @@ class ReplicatedQueue final : public QueueStore, public std::enable_shared_from_
   Loop& loop_;
   Queue queue_;
   const std::function<bool()> has_batches_;
+  // Each acknowledgement has a copy while it is on its way. It brings the queue new credit.
+  const std::shared_ptr<void> acks_ = std::make_shared<char>();
   bool was_empty_ = false;   // at the last get()
   std::list<Lease> leases_;  // unsettled
   Loop::Handle extensions_;

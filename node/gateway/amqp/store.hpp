@@ -91,7 +91,7 @@ class QueueStore {
   virtual void purge(const Reply<std::uint64_t>& reply) = 0;
 
  protected:
-  // A message whose time to live is 0 waits so long for a consumer that has credit, but asks in batches.
+  // A message whose time to live is 0 waits so long for a consumer whose credit is still on its way.
   static constexpr Duration batch_grace = std::chrono::seconds{1};
 
   [[nodiscard]] std::optional<Duration> ttl_of(const Message& message) const {

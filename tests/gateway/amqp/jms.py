@@ -28,6 +28,11 @@ class Destination(LinkOption):  # type: ignore[misc]
             terminus.distribution_mode = Terminus.DIST_MODE_COPY
 
 
+class Preferred(LinkOption):  # type: ignore[misc]
+    def apply(self, link: Any) -> None:
+        link.properties = {symbol("rabbitmq:priority"): proton.int32(5)}
+
+
 TOPIC, DURABLE = Destination("topic"), Destination("topic", durable=True)
 
 
@@ -122,6 +127,16 @@ class Jms(version_1.Case):
                        for node in (1, 2)]
             self.publish("a", "b")
             self.assertEqual([each.receive().body for each in workers], ["a", "b"])
+
+    def test_a_link_has_a_priority(self) -> None:
+        connection = self.open(0)
+        low = connection.create_receiver(self.name, 10, name="low")
+        high = connection.create_receiver(self.name, 10, name="high", options=Preferred())
+        sender = connection.create_sender(self.name)
+        for text in "abcd":
+            sender.send(Message(text))
+        connection.wait(lambda: low.fetcher.has_message + high.fetcher.has_message == 4)
+        self.assertEqual(high.fetcher.has_message, 4)
 
     def test_rights_follow_the_name_of_a_topic(self) -> None:
         owner = self.client(0)

@@ -124,6 +124,19 @@ class Memory(Case):
         sender.call(spec.Queue.Declare(queue=self.name))
         self.assertEqual([reader.message()[1][:4] for _ in sent], [body[:4] for body in sent])
 
+    def test_the_messages_that_wait_for_all_channels_count(self) -> None:
+        sender, reader = self.raw(), self.raw()
+        queues = [f"{self.name}{index}" for index in range(10)]
+        reader.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
+        for queue in queues:
+            sender.call(spec.Queue.Declare(queue=queue))
+            reader.call(spec.Basic.Consume(queue=queue, no_ack=True))
+        for queue in queues:
+            sender.publish(queue, [bytes(100_000)] * 30)
+            sender.call(spec.Queue.Declare(queue=queue))
+        until(lambda: sender.call(spec.Queue.Declare(queue=queues[-1])).message_count > 20, "the queue keeps them")
+        self.assertEqual({len(reader.message()[1]) for _ in range(300)}, {100_000})
+
     def test_the_largest_connections_are_closed_when_all_hold_too_much(self) -> None:
         bystander, before = self.channel(0), self.evictions()
         for _ in range(8):

@@ -62,6 +62,22 @@ class Details(AmqpTest):
             for headers in (got.pop()[1].headers for got in letters):
                 self.assertEqual((headers["x-death"][0]["routing-keys"], "BCC" in headers), ([queue, keys[0]], False))
 
+    def test_an_exclusive_queue_limits_only_waiting_messages(self) -> None:
+        channel = self.channel(0)
+        channel.queue_declare(self.name, exclusive=True, arguments={"x-max-length": 1, "x-overflow": "reject-publish"})
+        for body in (b"a", b"b"):
+            channel.basic_publish("", self.name, body)
+            self.assertEqual(channel.basic_get(self.name)[2], body)
+
+    def test_a_short_queue_drops_nothing_that_a_consumer_can_take(self) -> None:
+        burst = [b"%d" % number for number in range(100)]
+        for _, reader, queue in self.both_kinds({"x-max-length": 2}):
+            got = self.listen(reader, queue)
+            with contextlib.closing(RawClient(self.ports[0], self.login)) as sender:
+                sender.publish(queue, burst)
+                self.wait(lambda: burst[-1] in bodies(got), reader)
+            self.assertEqual(bodies(got), burst)
+
     def test_get_does_not_count_towards_the_prefetch(self) -> None:
         for sender, reader, queue in self.both_kinds():
             for body in "ab":
@@ -125,6 +141,9 @@ class Zero(AmqpTest):
             got = self.listen(reader, queue)
             sender.basic_publish("", queue, "in time")
             self.wait(lambda: bodies(got) == [b"in time"], reader)
+            reader.basic_ack(1)
+            reader.basic_publish("", queue, "behind the acknowledgement")
+            self.wait(lambda: len(got) == 2, reader)
 
     def test_length_limit_that_refuses(self) -> None:
         for sender, _, queue in self.both_kinds({"x-max-length": 0, "x-overflow": "reject-publish"}):

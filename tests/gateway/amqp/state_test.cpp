@@ -164,6 +164,21 @@ TEST(AmqpRecords, AQueueKeepsItsBytesInBothFormats) {
   EXPECT_EQ(encode(second), newer);
 }
 
+TEST(AmqpRecords, ConsumersAreReadInBothFormats) {
+  const std::string older = std::string(PeerId{}.raw.size(), 'p') + "\0\0\0\0\0\0\0\1\0\0\0\3\1"s;
+  const std::string newer = older + "\xff\xff\xff\xff\xff\xff\xff\xff\1\0\0\0\0\0\0\0\5\1"s;
+  const ConsumersRecord first = decode_consumers(older), second = decode_consumers(newer);
+
+  EXPECT_TRUE(first.count == 3 && first.exclusive && first.lowest == 0 && !first.claim);
+  EXPECT_TRUE(second.lowest == -1 && second.claim == 5 && second.asks_in_batches);
+  EXPECT_EQ(encode(second), newer);
+}
+
+TEST(AmqpVersion1, TheSizeOfAListMustAgreeWithItsCount) {
+  EXPECT_TRUE(is_shallow("\xc0\2\1\x40"));
+  EXPECT_FALSE(is_shallow("\xc0\3\1\x40\x40"));
+}
+
 TEST(AmqpMessage, ACycleOfDeadLettersEndsAtTheLastRejection) {
   Message message;
   for (const Death& death : {Death{"a", "expired", {}}, Death{"b", "rejected", {}}, Death{"c", "maxlen", {}}})

@@ -13,13 +13,20 @@ Feed::Opener opener_of(Loop& loop, const StorePtr& store, const std::optional<Se
   };
 }
 
+// A consumer that skips messages must make no other consumer wait.
+Feed::Options feed_options_of(Caller& caller, const QueueRecord& queue, const SourceOptions& source) {
+  Feed::Options options = caller.feed_options(queue);
+  if (source.skips_messages()) options.ranking = std::make_shared<Ranking>();
+  return options;
+}
+
 }  // namespace
 
 Outbound::Outbound(LinkPort port, StorePtr store, const SourceOptions& options)
     : port_{std::move(port)},
       store_{std::move(store)},
       feed_{opener_of(port_.caller.broker.context.loop, store_, options.selector),
-            port_.caller.broker.feed_options(store_->record()), [this] { on_flow(); },
+            feed_options_of(port_.caller, store_->record(), options), [this] { on_flow(); },
             [this] {
               port_.fail({AMQP_NOT_FOUND, named("queue", store_->record().name) + " was deleted"});
             }} {
@@ -47,7 +54,7 @@ void Outbound::on_flow() {
 
 std::size_t Outbound::room() const {
   const Caller& caller = port_.caller;
-  if (!unsettled_.empty() && caller.memory.has_too_many_unacked()) return 0;
+  if (!unsettled_.empty() && caller.memory.is_full(caller.memory.unacked)) return 0;
   return static_cast<std::size_t>(std::max(pn_link_credit(port_.link) - (transfer_ ? 1 : 0), 0));
 }
 

@@ -14,6 +14,8 @@ struct SourceOptions {
   std::optional<Selector> selector{};
   bool no_local = false;
   Ranking::Priority priority = 0;
+
+  [[nodiscard]] bool skips_messages() const { return selector && !selector->discards; }
 };
 
 // It writes the filters that are in effect into the link's own source. `subscribes`: that is an exchange.

@@ -174,6 +174,8 @@ void Terminus::on_queue(const StorePtr& store) {
 
 void Terminus::count_consumer() {
   Broker& broker = caller_.broker;
+  if (options_.skips_messages() && std::exchange(options_.priority, 0) != 0)
+    broker.warnings.ignored("the priority of a consumer with a selector");
   options_.priority = broker.effective_priority(store_->record(), options_.priority);
   broker.census.add(store_->record(), {subscription_ && !subscription_->is_shared, options_.priority},
                     [weak = weak_from_this(), &broker, queue = store_->record()](const Outcome<>& added) {
