@@ -63,7 +63,7 @@ void Caller::after_pending(Loop::Task task) {
 
 Feed::Options Caller::feed_options(const QueueRecord& queue) {
   return {broker.limits.buffered_max,        broker.limits.held_max,
-          queue.arguments.single_consumer,   queue.arguments.drops_head,
+          queue.arguments.single_consumer,   queue.arguments.drops_head || queue.arguments.ttl_ms == 0U,
           broker.census.ranking(queue.name), &memory};
 }
 

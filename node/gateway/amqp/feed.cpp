@@ -79,7 +79,7 @@ std::uint64_t Feed::batch_end() const {
   const std::size_t largest = std::max(largest_, largest_before_);
   const std::size_t free = options_.buffered - std::min(options_.buffered, buffered_);
   const std::size_t fitting =
-      largest == 0 ? (options_.drops_head ? batch_max : first_batch)
+      largest == 0 ? (options_.drops_waiting ? batch_max : first_batch)
                    : std::clamp<std::size_t>(free / largest, buffer_.empty() ? 1 : 0, batch_max);
   const std::uint64_t end = std::max(limits_.count.value_or(0), received_), awaited = end - received_;
   return 2 * awaited <= fitting || awaited > 2 * fitting ? received_ + fitting : end;

@@ -37,7 +37,7 @@ class Feed {
     std::size_t buffered = 0;  // bytes that a batch aims at
     std::size_t pause_at = 0;  // bytes, if messages are far larger than those before
     bool single_consumer = false;
-    bool drops_head = false;  // the queue drops what a small first batch would leave
+    bool drops_waiting = false;  // the queue drops what a small first batch would leave
     std::shared_ptr<Ranking> ranking = std::make_shared<Ranking>();
     MemoryAccount* memory = nullptr;  // it counts the buffer until close()
   };

@@ -92,7 +92,7 @@ class QueueStore {
 
  protected:
   // A message whose time to live is 0 waits so long for a consumer whose credit is still on its way.
-  static constexpr Duration batch_grace = std::chrono::seconds{1};
+  static constexpr Duration batch_grace = std::chrono::seconds{2};
 
   [[nodiscard]] std::optional<Duration> ttl_of(const Message& message) const {
     if (record_.arguments.has_no_room_for(message.body.size())) return Duration{0};

@@ -212,6 +212,7 @@ class Failures(AmqpTest):
             self.listen(listener, inbox)
             sender.basic_publish("amq.fanout", "", "before")
             node.send(fault)
+            self.addCleanup(node.kill)  # a connection to a suspended node would never close
             for body in ("during", "after"):
                 sender.basic_publish("amq.fanout", "", body)
             self.assertEqual(self.drain(sender, self.name), [b"before", b"during", b"after"])

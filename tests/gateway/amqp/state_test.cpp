@@ -175,8 +175,8 @@ TEST(AmqpRecords, ConsumersAreReadInBothFormats) {
 }
 
 TEST(AmqpVersion1, TheSizeOfAListMustAgreeWithItsCount) {
-  EXPECT_TRUE(is_shallow("\xc0\2\1\x40"));
-  EXPECT_FALSE(is_shallow("\xc0\3\1\x40\x40"));
+  EXPECT_TRUE(v1::is_shallow("\xc0\2\1\x40"));
+  EXPECT_FALSE(v1::is_shallow("\xc0\3\1\x40\x40"));
 }
 
 TEST(AmqpMessage, ACycleOfDeadLettersEndsAtTheLastRejection) {
