@@ -20,6 +20,7 @@ boato_gateway(amqp
     layout.cpp
     link.cpp
     local_queue.cpp
+    memory.cpp
     message.cpp
     names.cpp
     native_queue.cpp
@@ -27,6 +28,7 @@ boato_gateway(amqp
     publisher.cpp
     queue_admin.cpp
     queues.cpp
+    ranking.cpp
     records.cpp
     replicated_queue.cpp
     routes.cpp
@@ -36,9 +38,14 @@ boato_gateway(amqp
     v1/connection.cpp
     v1/conversion.cpp
     v1/encoding.cpp
+    v1/engine_memory.cpp
     v1/inbound.cpp
+    v1/jms_headers.cpp
     v1/login.cpp
     v1/outbound.cpp
     v1/selection.cpp
+    v1/source_options.cpp
+    v1/subscriptions.cpp
     v1/terminus.cpp
+    warnings.cpp
   LINK PkgConfig::rabbitmq ${BOATO_PROTON} PkgConfig::sodium)

@@ -3,7 +3,9 @@
 #pragma once
 
 #include "node/gateway/amqp/dead_letters.hpp"
+#include "node/gateway/amqp/memory.hpp"
 #include "node/gateway/amqp/queue_admin.hpp"
+#include "node/gateway/amqp/warnings.hpp"
 
 namespace boato::gateway::amqp {
 
@@ -24,7 +26,7 @@ struct Limits {
   std::uint32_t frame_max;
   std::size_t body_max, older_body_max;  // the second holds while a gateway of release 0.2.0 runs
   std::size_t buffered_max;              // of the messages of one queue that wait for one channel
-  std::size_t held_max;  // of a connection's unacknowledged messages, and of its incomplete ones
+  std::size_t held_max;  // of a connection's incomplete messages, and of those that wait for one consumer
 };
 
 struct Broker {
@@ -36,9 +38,16 @@ struct Broker {
   [[nodiscard]] std::shared_ptr<Poster> make_poster(Poster::Owner owner) {
     return std::make_shared<Poster>(context.loop, catalog, queues, std::move(owner));
   }
+  [[nodiscard]] Ranking::Priority effective_priority(const QueueRecord& queue, Ranking::Priority asked) {
+    if (!queue.arguments.single_consumer || asked == 0) return asked;
+    warnings.ignored("consumer priorities in a queue with x-single-active-consumer");
+    return 0;
+  }
 
   Context& context;
   const Limits limits{context.settings};
+  MemoryBudget memory{context.settings.number("gateway.memory_max")};
+  Warnings warnings{context.log};
   Catalog catalog;
   Exchanges exchanges{catalog};
   Queues queues{context, catalog};

@@ -15,6 +15,7 @@ struct Caller::Epoch {
 Caller::Caller(Broker& shared, std::shared_ptr<Client> client)
     : broker{shared},
       id{shared.admin.begin_connection()},
+      memory{shared.memory, *client},
       client_{std::move(client)},
       name_stem_{"amq.gen-" + std::to_string(random_id()) + '-'} {}
 
@@ -60,6 +61,21 @@ void Caller::after_pending(Loop::Task task) {
   epoch_.reset();
 }
 
+Feed::Options Caller::feed_options(const QueueRecord& queue) {
+  return {broker.limits.buffered_max,        broker.limits.held_max,
+          queue.arguments.single_consumer,   queue.arguments.drops_head || queue.arguments.ttl_ms == 0U,
+          broker.census.ranking(queue.name), &memory};
+}
+
+Outcome<> Caller::check_memory(std::size_t growth) const {
+  if (!memory.has_room_for(growth))
+    return Refusal{AMQP_RESOURCE_ERROR,
+                   "the channels, consumers, links and transactions of this connection exceed a quarter of "
+                   "gateway.memory_max"};
+  memory.enforce_budget();
+  return {};
+}
+
 Outcome<> Caller::check(Right right, std::string_view kind, std::string_view name) const {
   const User& user = client_->user();
   const std::string resource = resource_of(name);
@@ -83,9 +99,12 @@ Outcome<> Caller::check_exchange(Right right, std::string_view name) const {
   return check(right, "exchange", name);
 }
 
-Outcome<> Caller::check_publishing(std::string_view exchange, std::string_view routing_key) const {
-  return exchange.empty() ? check_queue(Right::write, host_.scoped(routing_key))
-                          : check_exchange(Right::write, host_.scoped(exchange));
+Outcome<> Caller::check_address(Right right, std::string_view exchange, std::string_view key) const {
+  if (exchange.empty()) return check_queue(right, host_.scoped(key));
+  Outcome<> allowed = check_exchange(right, host_.scoped(exchange));
+  if (allowed || exchange != jms_exchange || key.find_first_of("*#") != std::string_view::npos)
+    return allowed;
+  return key.starts_with(name_stem_) ? Outcome<>{} : check(right, "topic", host_.scoped(key));
 }
 
 }  // namespace boato::gateway::amqp

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/gateway/amqp/broker.hpp"
+#include "node/gateway/amqp/feed.hpp"
 
 namespace boato::gateway::amqp {
 
@@ -48,14 +49,23 @@ class Caller {
   // ones that it has declared.
   [[nodiscard]] Outcome<> check_queue(Right right, std::string_view name) const;
   [[nodiscard]] Outcome<> check_exchange(Right right, std::string_view name) const;
-  // These names are not scoped.
-  [[nodiscard]] Outcome<> check_publishing(std::string_view exchange, std::string_view routing_key) const;
+  // These names are not scoped. A topic of JMS without wildcards has the rights of a queue of its name.
+  [[nodiscard]] Outcome<> check_address(Right right, std::string_view exchange, std::string_view key) const;
+  [[nodiscard]] Outcome<> check_publishing(std::string_view exchange, std::string_view routing_key) const {
+    return check_address(Right::write, exchange, routing_key);
+  }
+  // It must be called for each frame. A refusal ends the connection.
+  [[nodiscard]] Outcome<> check_memory(std::size_t growth = 0) const;
+  // For a consumer that the census has counted.
+  [[nodiscard]] Feed::Options feed_options(const QueueRecord& queue);
   [[nodiscard]] Client& client() const { return *client_; }
 
   Broker& broker;
   const std::uint64_t id;
-  std::size_t incomplete_bytes = 0, unacked_bytes = 0;
-  Loop::Task on_released;  // the last hold has ended
+  MemoryAccount memory;
+  std::size_t incomplete_bytes = 0;       // in AMQP 0-9-1, as their headers announce them
+  std::set<std::string> no_local_queues;  // they do not get this connection's messages
+  Loop::Task on_released;                 // the last hold has ended
 
  private:
   struct Epoch;
@@ -70,7 +80,7 @@ class Caller {
   Clock::time_point held_since_;
 };
 
-// What an unacknowledged message counts towards Limits::held_max.
+// What an unacknowledged message counts towards MemoryAccount::unacked.
 [[nodiscard]] inline std::size_t weight_of(const Delivery& delivery) {
   constexpr std::size_t overhead = 512;
   return delivery.size() + overhead;

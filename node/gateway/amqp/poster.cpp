@@ -25,11 +25,19 @@ void Poster::post(Posting posting, Routed routed, Done done) {
   posting_ = std::move(posting);
   routed_ = std::move(routed);
   tally_ = std::make_shared<Tally>(Tally{std::move(done)});
-  route(false);
+  route(posting_.queues.has_value());
+}
+
+void Poster::prepare(Posting posting, std::function<void(Outcome<Posting>)> prepared) {
+  prepared_ = std::move(prepared);
+  post(std::move(posting), nullptr, [this](const Result<void>& routed) {
+    if (!routed) std::exchange(prepared_, nullptr)(refusal_for(routed.error()));
+  });
 }
 
 Outcome<std::vector<std::string>> Poster::match() const {
-  const auto& [host, message, further_keys, is_dead_letter] = posting_;
+  const auto& [host, message, further_keys, is_dead_letter, queues] = posting_;
+  if (queues) return *queues;
   std::vector<std::string_view> keys{message.routing_key};
   keys.insert(keys.end(), further_keys.begin(), further_keys.end());
   std::vector<std::string> names;
@@ -47,6 +55,8 @@ Outcome<std::vector<std::string>> Poster::match() const {
   }
   if (is_dead_letter)
     for (const std::string& queue : queues_of_cycle(message)) std::erase(names, host.scoped(queue));
+  if (owner_.skipped_queues)
+    std::erase_if(names, [this](const std::string& name) { return owner_.skipped_queues->contains(name); });
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
   return names;
@@ -59,6 +69,11 @@ void Poster::route(bool refreshed) {
     const bool may_be_native = posting_.message.exchange.empty() &&
                                !queues_.is_missing(posting_.host.scoped(posting_.message.routing_key));
     if (!matched || may_be_native || !catalog_.is_fresh()) return look_up(may_be_native);
+  }
+  if (prepared_) {
+    if (matched) posting_.queues = std::move(*matched);
+    std::exchange(prepared_, nullptr)(matched ? Outcome<Posting>{std::move(posting_)} : matched.error());
+    return put_all();
   }
   if (!matched) tally_->done = nullptr;
   if (matched) targets_ = std::move(*matched);
@@ -79,6 +94,15 @@ void Poster::look_up(bool may_be_native) {
                 : catalog_.refresh(again);
 }
 
+Result<void> Poster::put(const std::string& queue) {
+  const Done done = [tally = tally_](const Result<void>& receipt) { tally->count(receipt); };
+  const QueueRecord* record = posting_.further_keys.empty() ? nullptr : catalog_.queue(queue);
+  if (record == nullptr || !record->arguments.keeps_keys()) return queues_.put(queue, posting_.message, done);
+  Message with_keys = posting_.message;
+  hide_keys(with_keys, posting_.further_keys);
+  return queues_.put(queue, with_keys, done);
+}
+
 void Poster::put_all() {
   for (; !targets_.empty(); targets_.pop_back()) {
     if (!queues_.is_ready(targets_.back())) {
@@ -95,9 +119,7 @@ void Poster::put_all() {
             self.put_all();
           }));
     }
-    const Result<void> accepted =
-        queues_.put(targets_.back(), posting_.message,
-                    [tally = tally_](const Result<void>& receipt) { tally->count(receipt); });
+    const Result<void> accepted = put(targets_.back());
     if (accepted) continue;
     if (accepted.error().code == Errc::would_block) {
       retry_ = loop_.after(std::chrono::milliseconds{1}, [this] { put_all(); });
@@ -110,7 +132,7 @@ void Poster::put_all() {
 
 void Poster::finish() {
   const auto self = shared_from_this();
-  posting_ = {};
+  static_cast<void>(std::exchange(posting_, {}));  // an assignment would keep the capacity
   routed_ = nullptr;
   std::exchange(tally_, nullptr)->count({});
   owner_.on_idle();

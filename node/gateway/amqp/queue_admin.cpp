@@ -22,6 +22,17 @@ Outcome<> check_redeclaration(const QueueRecord& existing, const QueueRecord& wa
 
 }  // namespace
 
+// A publisher is confirmed only when the table has the deletion. If the gateway returns, its consumers are
+// therefore cancelled, and do not just miss messages.
+QueueAdmin::QueueAdmin(Context& context, Catalog& catalog, Queues& queues, Exchanges& exchanges,
+                       Census& census)
+    : context_{context}, catalog_{catalog}, queues_{queues}, exchanges_{exchanges}, census_{census} {
+  queues_.on_departure([this](const PeerId& gateway) {
+    for (const auto& [name, queue] : catalog_.queues())
+      if (queue.owner && queue.owner->peer == gateway) erase(queue, [](const Outcome<>&) {});
+  });
+}
+
 std::uint64_t QueueAdmin::begin_connection() { return *connections_.insert(++last_connection_).first; }
 
 void QueueAdmin::end_connection(std::uint64_t connection, const std::shared_ptr<void>& pending) {
@@ -71,7 +82,11 @@ void QueueAdmin::declare(QueueRecord wanted, std::uint64_t connection, const Rep
     if (wanted.arguments.are_newer() || native_name(wanted.name) != wanted.name)
       return reply(needs_upgrade("this name or argument of a queue"));
     wanted.is_older = true;
-    wanted.arguments.drops_head = false;
+    if (std::exchange(wanted.arguments.drops_head, false))
+      context_.log(
+          "warn", "client.ignored",
+          named("queue", wanted.name) +
+              " refuses the newest message when it is full, because a gateway of release 0.2.0 runs");
   }
   const QueueRecord* existing = catalog_.queue(wanted.name);
   if (existing == nullptr) return reconcile(wanted, connection, reply);
@@ -102,15 +117,19 @@ void QueueAdmin::reconcile(const QueueRecord& wanted, std::uint64_t connection,
   });
 }
 
-// The keepers can forward dead letters themselves to a replicated queue that gives them no time to live.
+// The keepers can forward dead letters themselves to a replicated queue that neither refuses them nor gives
+// them a time to live.
 void QueueAdmin::create(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply) {
   const std::string target = VirtualHost::of(wanted.name).scoped(wanted.arguments.dead_queue());
   const QueueRecord* letters = catalog_.queue(target);
   if (wanted.is_older && letters && letters->owner)
     return reply(needs_upgrade("an exclusive queue for dead letters"));
   const bool is_direct =
-      wanted.is_older || (letters && !letters->owner && !letters->arguments.ttl_ms &&
-                          !letters->arguments.dead_exchange && native_name(wanted.name) == wanted.name);
+      wanted.is_older ||
+      (letters && !letters->owner && !letters->arguments.ttl_ms && !letters->arguments.has_no_room_for(1) &&
+       !wanted.arguments.has_no_room_for(1) &&
+       (letters->arguments.drops_head || (!letters->arguments.max_length && !letters->arguments.max_bytes)) &&
+       !letters->arguments.dead_exchange && native_name(wanted.name) == wanted.name);
   wanted.routes_dead = wanted.arguments.dead_exchange && !is_direct;
   const auto created = [=, this,
                         had_entry = catalog_.queue(wanted.name) != nullptr](const Result<NativeQueue>& made) {

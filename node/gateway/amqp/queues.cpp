@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/queues.hpp"
 
+#include "node/gateway/amqp/census.hpp"
 #include "node/gateway/amqp/replicated_queue.hpp"
 
 namespace boato::gateway::amqp {
@@ -32,8 +33,10 @@ QueueRecord record_of(const Queue& queue) {
 Queues::Queues(Context& context, Catalog& catalog)
     : context_{context},
       catalog_{catalog},
-      courier_{context, [this](std::string_view name, std::uint64_t id,
-                               const Message& message) { return receive(name, id, message); }},
+      courier_{context, catalog,
+               [this](std::string_view name, std::uint64_t id, const Message& message) {
+                 return receive(name, id, message);
+               }},
       host_{context.loop, context.settings.number("gateway.memory_max")} {
   catalog_.table().watch([this](const std::string& key, const TableEntry*) {
     if (key.starts_with(queue_kind)) on_change(key.substr(1));
@@ -44,6 +47,9 @@ Queues::Queues(Context& context, Catalog& catalog)
 void Queues::on_change(const std::string& name) {
   missing_.erase(name);
   const QueueRecord* record = catalog_.queue(name);
+  if (const auto before = remote_ids_.extract(name); before && (!record || record->id != before.mapped()))
+    courier_.on_deleted(before.mapped());
+  if (record && remote(name)) remote_ids_[name] = record->id;
   if (const auto at = stores_.find(name); at != stores_.end()) {
     if (record && record->id == at->second->record().id) return;
     if (at->second->record().owner) std::static_pointer_cast<LocalQueue>(at->second)->close();
@@ -68,7 +74,8 @@ StorePtr Queues::keep(const std::string& name, const Queue& queue) {
   const QueueRecord* record = catalog_.queue(name);
   if (StorePtr kept = store(name); kept || (record && record->owner)) return kept;
   return stores_[name] =
-             std::make_shared<ReplicatedQueue>(context_.calls, record ? *record : record_of(queue), queue);
+             std::make_shared<ReplicatedQueue>(context_.calls, record ? *record : record_of(queue), queue,
+                                               [this, name] { return has_batch_consumer(catalog_, name); });
 }
 
 const QueueRecord* Queues::remote(std::string_view name) const {

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Logins and rights, bad and slow clients, native peers, and the failure of nodes."""
 import contextlib
+import signal
 import ssl
 import struct
 import threading
@@ -110,6 +111,16 @@ class Secured(AmqpTest):
         self.assertEqual(early.call(spec.Channel.Open()).reply_code, 504)
         self.assertIn("a frame lacks its end marker", self.cluster.nodes[0].err())
 
+    def test_arguments_without_effect_are_logged_once(self) -> None:
+        channel, node = self.channel(0), self.cluster.nodes[0]
+        for _ in range(2):
+            channel.queue_declare(self.name, exclusive=True,
+                                  arguments={"x-queue-mode": "lazy", "x-consumer-timeout": 1, "x-max-length": 1})
+        self.listen(channel, self.name, arguments={"x-priority": "high"})
+        until(lambda: "consumer argument 'x-priority'" in node.err(), "the warning")
+        self.assertEqual([node.err().count(name) for name in ("x-consumer-timeout", "x-queue-mode", "x-max-length")],
+                         [1, 0, 0])
+
     def test_silent_client_gets_heartbeats_and_is_closed(self):
         frames = list(iter(self.raw(heartbeat=1).read, None))
         self.assertEqual({type(each) for each in frames}, {pika.frame.Heartbeat})
@@ -189,6 +200,25 @@ class Failures(AmqpTest):
                     if isinstance(answer, spec.Basic.Ack):
                         confirmed.update(numbers[answered:answer.delivery_tag])
                     answered = answer.delivery_tag
+
+    def test_confirms_outlive_the_node_of_a_listener(self) -> None:
+        sender, node = self.channel(0), self.cluster.nodes[2]
+        sender.queue_declare(self.name, durable=True)
+        sender.queue_bind(self.name, "amq.fanout")
+        for fault in (signal.SIGSTOP, signal.SIGKILL):
+            listener = self.channel(2)
+            inbox = listener.queue_declare("", exclusive=True).method.queue
+            listener.queue_bind(inbox, "amq.fanout")
+            self.listen(listener, inbox)
+            sender.basic_publish("amq.fanout", "", "before")
+            node.send(fault)
+            self.addCleanup(node.kill)  # a connection to a suspended node would never close
+            for body in ("during", "after"):
+                sender.basic_publish("amq.fanout", "", body)
+            self.assertEqual(self.drain(sender, self.name), [b"before", b"during", b"after"])
+            if fault == signal.SIGSTOP:  # the listener has missed confirmed messages, so it is cancelled
+                node.send(signal.SIGCONT)
+                self.wait(lambda: not listener.consumer_tags, listener)
 
     def test_no_confirmed_message_is_lost(self):
         reader = self.channel(0)

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/amqp/v1/connection.hpp"
 
+#include <boato/version.hpp>
+
 #include "node/gateway/amqp/v1/inbound.hpp"
 #include "node/gateway/amqp/v1/outbound.hpp"
 #include "node/gateway/common/fields.hpp"
@@ -43,8 +45,8 @@ std::size_t Connection::on_bytes(std::string_view input) {
   for (process(); !caller_.held_since() && !caller_.client().closed(); process()) {
     const std::size_t size = check_frame(input.substr(used));
     if (size == 0) break;
-    expects_header_ = false;
-    feed(input.substr(used, size));
+    std::exchange(expects_header_, false) ? feed(input.substr(used, size))
+                                          : take_frame(input.substr(used, size));
     used += size;
     if (!logged_in_ || expects_header_) flush();
   }
@@ -58,10 +60,25 @@ std::size_t Connection::check_frame(std::string_view input) {
   FieldReader head{input};
   const std::size_t size = head.be<std::uint32_t>(), offset = 4 * head.be<std::size_t>(1);
   const bool fits = offset >= header_bytes && offset <= size && size <= caller_.broker.limits.frame_max;
-  if (fits && input.size() < size) return 0;
-  if (fits && (offset == size || is_shallow(input.substr(offset, size - offset)))) return size;
-  fail({AMQP_SYNTAX_ERROR, "a frame is malformed, too large, or has more than 32 levels"});
+  if (fits) return input.size() < size ? 0 : size;
+  fail({AMQP_SYNTAX_ERROR, "a frame is malformed, or larger than amqp.frame_max"});
   return 0;
+}
+
+void Connection::take_frame(std::string_view frame) {
+  const std::size_t offset = 4 * std::size_t{static_cast<std::uint8_t>(frame[4])};
+  if (offset == frame.size()) return feed(frame);
+  const std::optional<Performative> performative = measure_performative(frame.substr(offset));
+  if (!performative) return fail({AMQP_SYNTAX_ERROR, "a frame is malformed, or has more than 32 levels"});
+  if (const auto fits = caller_.check_memory(engine_.on_frame(*performative)); !fits)
+    return fail(fits.error());
+  const std::size_t size = offset + performative->bytes;
+  std::string bare;
+  put_number(bare, static_cast<std::uint32_t>(size));
+  feed(bare.append(frame.substr(4, size - 4)));
+  payload_ = frame.substr(size);
+  process();
+  payload_ = {};
 }
 
 void Connection::feed(std::string_view frame) {
@@ -108,6 +125,7 @@ void Connection::flush() {
 }
 
 void Connection::on_event(pn_event_t* event) {
+  engine_.on_event(event);
   if (!logged_in_) return;
   pn_link_t* link = pn_event_link(event);
   const auto at = links_.find(link);
@@ -124,7 +142,7 @@ void Connection::on_event(pn_event_t* event) {
     case PN_LINK_REMOTE_DETACH: return detach(link, false);
     case PN_LINK_FLOW: return endpoint ? endpoint->on_flow() : void();
     case PN_DELIVERY:
-      if (endpoint) return endpoint->on_delivery(pn_event_delivery(event));
+      if (endpoint) return endpoint->on_delivery(pn_event_delivery(event), std::exchange(payload_, {}));
       // The client has sent it before it learned that the link is closed.
       if (pn_delivery_readable(pn_event_delivery(event))) pn_delivery_settle(pn_event_delivery(event));
       return;
@@ -138,8 +156,10 @@ void Connection::open() {
   caller_.client().set_label(
       printable(text_or_nothing(pn_connection_remote_container(connection)).substr(0, 64)));
   pn_connection_set_container(connection, caller_.broker.context.peer.name().c_str());
-  pn_data_fill(pn_connection_offered_capabilities(connection), "@T[s]", PN_SYMBOL, "ANONYMOUS-RELAY");
-  pn_data_fill(pn_connection_properties(connection), "{sS}", "product", "boato");
+  pn_data_fill(pn_connection_offered_capabilities(connection), "@T[ss]", PN_SYMBOL, "ANONYMOUS-RELAY",
+               "SHARED-SUBS");
+  pn_data_fill(pn_connection_properties(connection), "{sSsS}", "product", "boato", "version",
+               std::string{version}.c_str());
   const auto period = std::chrono::milliseconds{
       std::clamp<pn_millis_t>(pn_transport_get_remote_idle_timeout(driver_.transport) / 4 - 1, 50, 1000)};
   ticks_ = caller_.broker.context.loop.every(period, [this] {
@@ -166,16 +186,17 @@ void Connection::attach(pn_link_t* link) {
   terminus->resolve([this, link](const Outcome<>& resolved) { on_resolved(link, resolved); });
 }
 
+void Connection::refuse(pn_link_t* link, const Refusal& why) {
+  if ((pn_link_state(link) & PN_LOCAL_CLOSED) != 0) return;
+  set_condition(pn_link_condition(link), why);
+  pn_link_close(link);
+  caller_.broker.context.loop.defer(while_alive(this, [link](Connection& self) {
+    if (self.links_.contains(link) && (pn_link_state(link) & PN_LOCAL_CLOSED) != 0) self.links_.erase(link);
+  }));
+  process_soon();
+}
+
 void Connection::on_resolved(pn_link_t* link, const Outcome<>& resolved) {
-  const auto refuse = [this, link](const Refusal& why) {
-    if ((pn_link_state(link) & PN_LOCAL_CLOSED) != 0) return;
-    set_condition(pn_link_condition(link), why);
-    pn_link_close(link);
-    caller_.broker.context.loop.defer(while_alive(this, [link](Connection& self) {
-      if (self.links_.contains(link) && (pn_link_state(link) & PN_LOCAL_CLOSED) != 0) self.links_.erase(link);
-    }));
-    process_soon();
-  };
   const bool is_source = pn_link_is_sender(link);
   hold_.reset();
   pn_link_set_snd_settle_mode(link, pn_link_remote_snd_settle_mode(link));
@@ -184,12 +205,17 @@ void Connection::on_resolved(pn_link_t* link, const Outcome<>& resolved) {
   if (!resolved)
     pn_terminus_set_type(is_source ? pn_link_source(link) : pn_link_target(link), PN_UNSPECIFIED);
   pn_link_open(link);
-  if (!resolved) return refuse(resolved.error());
+  if (!resolved) return refuse(link, resolved.error());
   Attached& attached = links_.at(link);
-  LinkPort port{caller_, link, [this] { process_soon(); }, refuse};
+  LinkPort port{caller_,
+                engine_,
+                link,
+                [this] { process_soon(); },
+                [this] { flush(); },
+                std::bind_front(&Connection::refuse, this, link)};
   if (is_source)
-    attached.endpoint = std::make_shared<Outbound>(std::move(port), attached.terminus->store(),
-                                                   attached.terminus->selector());
+    attached.endpoint =
+        std::make_shared<Outbound>(std::move(port), attached.terminus->store(), attached.terminus->options());
   else
     attached.endpoint = std::make_shared<Inbound>(std::move(port), attached.terminus->address());
   attached.endpoint->on_flow();
@@ -198,13 +224,26 @@ void Connection::on_resolved(pn_link_t* link, const Outcome<>& resolved) {
 // The answers to a detach and a close say that the earlier transfers and outcomes have taken effect.
 void Connection::detach(pn_link_t* link, bool closes) {
   hold_ = caller_.hold();
+  const auto at = links_.find(link);
+  const bool ends_terminus = closes && at != links_.end() && (pn_link_state(link) & PN_LOCAL_ACTIVE) != 0;
+  const std::string subscription = ends_terminus ? at->second.terminus->durable_queue() : "";
   if (pn_link_is_sender(link)) links_.erase(link);
+  if (!subscription.empty()) unsubscribe(link, subscription);
   caller_.after_pending(while_alive(this, [link, closes](Connection& self) {
     self.links_.erase(link);
     closes ? pn_link_close(link) : pn_link_detach(link);
     pn_link_free(link);
     self.hold_.reset();
   }));
+}
+
+void Connection::unsubscribe(pn_link_t* link, const std::string& queue) {
+  caller_.no_local_queues.erase(queue);
+  caller_.broker.admin.remove(
+      queue, caller_.id, {.if_unused = true},
+      while_alive(this, [link, work = caller_.pending()](Connection&, const Outcome<std::uint64_t>& removed) {
+        if (!removed) set_condition(pn_link_condition(link), removed.error());
+      }));
 }
 
 void Connection::end(pn_session_t* session) {
@@ -237,8 +276,12 @@ void Connection::wake_links() {
 }
 
 void Connection::on_second() {
-  for (const auto& [link, attached] : links_)
-    if (attached.endpoint) attached.endpoint->on_second();
+  caller_.memory.enforce_budget();
+  for (const auto& [link, attached] : links_) {
+    if (!attached.endpoint || !pn_link_is_sender(link)) continue;
+    const Outcome<> allowed = attached.terminus->check_rights();
+    allowed ? attached.endpoint->on_flow() : refuse(link, allowed.error());
+  }
   if (const auto since = caller_.held_since();
       hold_ && since && Clock::now() - *since > std::chrono::seconds{30})
     fail({AMQP_RESOURCE_ERROR, "the replicas did not answer within 30 s"});
