@@ -18,6 +18,7 @@
 #include <boato/nodes.hpp>
 #include <boato/peer.hpp>
 #include <boato/queue.hpp>
+#include <boato/queue_take.hpp>
 #include <boato/request.hpp>
 #include <boato/result.hpp>
 #include <boato/storage.hpp>

@@ -117,10 +117,4 @@ Async<Result<std::uint64_t>> AsyncPeer::poll(Queue opened) {
       [&](const auto& done) { opened.poll_async(short_timeout, done); });
 }
 
-Async<Result<Lease>> AsyncPeer::get(Queue opened, Duration within) {
-  auto lease = co_await loop_.call<Result<Lease>>([&](const auto& done) { opened.get_async(within, done); });
-  if (lease) lease->let_expire();  // each protocol has its own rule for a client that does not answer
-  co_return std::move(lease);
-}
-
 }  // namespace boato::gateway

@@ -42,7 +42,6 @@ class AsyncPeer {
   Async<std::vector<QueueInfo>> queues();
   Async<Result<QueueInfo>> info(Queue opened);
   Async<Result<std::uint64_t>> poll(Queue opened);
-  Async<Result<Lease>> get(Queue opened, Duration within);
 
  private:
   static constexpr Duration short_timeout = std::chrono::seconds{5};
