@@ -27,7 +27,7 @@ Async<TimedOffset> TimeIndex::find(std::int64_t time, std::int64_t start) {
 
   auto scanned = co_await forget_if_outdated(*topic);
   TimedOffset found;
-  std::uint64_t next = skip_earlier(number_before(bounds->at_time, look_back_records, lowest), time);
+  std::uint64_t next = 0;
   const auto visit = [&](const LogPage& page) {
     add(std::exchange(next, page.next), page.events);
     const auto first =
@@ -35,7 +35,14 @@ Async<TimedOffset> TimeIndex::find(std::int64_t time, std::int64_t start) {
     if (first != page.events.end()) found = {Code::none, offset_of(*first), time_of(*first)};
     return found.offset < 0;
   };
-  if (scanned) scanned = co_await scan_log(log_.peer(), *topic, next, bounds->last, visit);
+  // A match before the commit time shows a clock that is ahead, so the search goes further back.
+  for (std::uint64_t first = bounds->at_time, records = look_back_records; scanned; records *= 2) {
+    const std::uint64_t searched = std::exchange(first, number_before(first, records, lowest));
+    found = {};
+    next = skip_earlier(first, time);
+    scanned = co_await scan_log(log_.peer(), *topic, next, bounds->last, visit);
+    if (first <= lowest || found.offset < 0 || std::cmp_greater_equal(found.offset + 1, searched)) break;
+  }
   co_return scanned ? found : TimedOffset{Code::not_leader_or_follower};
 }
 

@@ -209,6 +209,18 @@ class Faults(EffectTest):
         self.c.send(signal.SIGCONT)
         until(lambda: self.client.produce("triple", records) == (0, 1), "the third copy")
 
+    def test_a_search_by_time_finds_the_first_record_of_a_clock_that_is_ahead(self) -> None:
+        self.create(self.a, "ahead")
+        tomorrow = int(time.time() + 86400) * 1000
+        builder = DefaultRecordBatchBuilder(2, 0, False, -1, -1, -1, 1 << 20)
+        for offset in range(1000):
+            builder.append(offset, tomorrow, None, b"x", [])
+        records = bytes(builder.build())
+        for _ in range(70):
+            until(lambda: self.client.produce("ahead", records)[0] == 0, "the batch")
+        answer = self.client.ask(OffsetRequest[1](-1, [("ahead", [(0, tomorrow)])]))
+        self.assertEqual(tuple(answer.topics[0][1][0]), (0, 0, tomorrow, 0))
+
     def test_a_suspended_coordinator_expires_no_member(self) -> None:
         group = next(name for name in map(str, range(1000)) if self.client.coordinator_port(name) == self.c.port)
         former = self.wire(self.c)
