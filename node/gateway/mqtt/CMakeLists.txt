@@ -4,39 +4,40 @@ find_path(BOATO_BEAST boost/beast/http/parser.hpp REQUIRED)
 
 boato_gateway(mqtt
   SOURCES
-    backlogs.cpp
-    client_handler.cpp
-    decode.cpp
-    encode.cpp
-    events.cpp
-    feed.cpp
-    fences.cpp
-    filter_tree.cpp
-    interest.cpp
-    kept_log.cpp
-    kept_pages.cpp
-    live_feed.cpp
-    message.cpp
-    names.cpp
-    outbox.cpp
-    outlets.cpp
-    publisher.cpp
-    reaper.cpp
-    receipts.cpp
-    record.cpp
-    record_store.cpp
-    registry.cpp
-    retained.cpp
-    retained_writes.cpp
-    router.cpp
-    server_status.cpp
+    delivery/filter_tree.cpp
+    delivery/outbox.cpp
+    delivery/router.cpp
+    delivery/server_status.cpp
+    delivery/share_queues.cpp
+    delivery/shares.cpp
+    delivery/subscriber.cpp
+    delivery/wire.cpp
+    events/events.cpp
+    events/feed.cpp
+    kept/backlogs.cpp
+    kept/kept_log.cpp
+    kept/kept_pages.cpp
+    live/fences.cpp
+    live/interest.cpp
+    live/live_feed.cpp
+    protocol/decode.cpp
+    protocol/encode.cpp
+    protocol/names.cpp
+    publishing/outlets.cpp
+    publishing/publisher.cpp
+    publishing/receipts.cpp
+    retained/retained.cpp
+    retained/retained_writes.cpp
     service.cpp
-    share_queues.cpp
-    shares.cpp
-    subscriber.cpp
-    subscribing.cpp
-    upgrade.cpp
-    websocket.cpp
-    wire.cpp
+    session/client_handler.cpp
+    session/reaper.cpp
+    session/registry.cpp
+    session/subscribing.cpp
+    state/message.cpp
+    state/record.cpp
+    state/record_store.cpp
+    websocket/upgrade.cpp
+    websocket/websocket.cpp
   LINK OpenSSL::Crypto ${BOATO_WSLAY})
+boato_unit(boato_mqtt node_gateway_mqtt ${CMAKE_CURRENT_SOURCE_DIR})
 target_include_directories(boato_mqtt SYSTEM PRIVATE ${BOATO_BEAST})

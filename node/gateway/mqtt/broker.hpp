@@ -2,15 +2,15 @@
 // The parts of the gateway that all sessions share.
 #pragma once
 
-#include "node/gateway/mqtt/events.hpp"
-#include "node/gateway/mqtt/kept_log.hpp"
-#include "node/gateway/mqtt/live_feed.hpp"
-#include "node/gateway/mqtt/outlets.hpp"
-#include "node/gateway/mqtt/record_store.hpp"
-#include "node/gateway/mqtt/retained.hpp"
-#include "node/gateway/mqtt/router.hpp"
-#include "node/gateway/mqtt/server_status.hpp"
-#include "node/gateway/mqtt/shares.hpp"
+#include "node/gateway/mqtt/delivery/router.hpp"
+#include "node/gateway/mqtt/delivery/server_status.hpp"
+#include "node/gateway/mqtt/delivery/shares.hpp"
+#include "node/gateway/mqtt/events/events.hpp"
+#include "node/gateway/mqtt/kept/kept_log.hpp"
+#include "node/gateway/mqtt/live/live_feed.hpp"
+#include "node/gateway/mqtt/publishing/outlets.hpp"
+#include "node/gateway/mqtt/retained/retained.hpp"
+#include "node/gateway/mqtt/state/record_store.hpp"
 
 namespace boato::gateway::mqtt {
 

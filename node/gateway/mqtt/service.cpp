@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The MQTT gateway: it owns the shared parts, and gives each connection a handler.
-#include "node/gateway/mqtt/backlogs.hpp"
-#include "node/gateway/mqtt/client_handler.hpp"
-#include "node/gateway/mqtt/events.hpp"
-#include "node/gateway/mqtt/reaper.hpp"
-#include "node/gateway/mqtt/websocket.hpp"
+#include "node/gateway/mqtt/events/events.hpp"
+#include "node/gateway/mqtt/kept/backlogs.hpp"
+#include "node/gateway/mqtt/session/client_handler.hpp"
+#include "node/gateway/mqtt/session/reaper.hpp"
+#include "node/gateway/mqtt/websocket/websocket.hpp"
 #include "node/gateway/protocols.hpp"
 
 namespace boato::gateway::mqtt {

@@ -12,6 +12,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(mqtt SHORT state_test.cpp LINK boato_mqtt)
 endif()
 
-set(fuzzed mqtt/decode.cpp mqtt/encode.cpp mqtt/filter_tree.cpp mqtt/message.cpp mqtt/names.cpp mqtt/record.cpp)
+set(fuzzed mqtt/protocol/decode.cpp mqtt/protocol/encode.cpp mqtt/delivery/filter_tree.cpp
+  mqtt/state/message.cpp mqtt/protocol/names.cpp mqtt/state/record.cpp)
 list(TRANSFORM fuzzed PREPEND ${PROJECT_SOURCE_DIR}/node/gateway/)
 boato_fuzz(mqtt fuzz.cpp ${fuzzed} LINK PkgConfig::utf8proc)

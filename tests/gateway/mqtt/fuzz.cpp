@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Feeds bytes to the MQTT decoders. What they accept must survive encoding and decoding unchanged.
-#include "node/gateway/mqtt/decode.hpp"
-#include "node/gateway/mqtt/encode.hpp"
-#include "node/gateway/mqtt/filter_tree.hpp"
-#include "node/gateway/mqtt/record.hpp"
+#include "node/gateway/mqtt/delivery/filter_tree.hpp"
+#include "node/gateway/mqtt/protocol/decode.hpp"
+#include "node/gateway/mqtt/protocol/encode.hpp"
+#include "node/gateway/mqtt/state/record.hpp"
 #include "tests/fuzz/require.hpp"
 
 #include <cstdlib>

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The state of a session, without a network.
-#include "node/gateway/mqtt/decode.hpp"
-#include "node/gateway/mqtt/fences.hpp"
-#include "node/gateway/mqtt/outbox.hpp"
-#include "node/gateway/mqtt/receipts.hpp"
+#include "node/gateway/mqtt/delivery/outbox.hpp"
+#include "node/gateway/mqtt/live/fences.hpp"
+#include "node/gateway/mqtt/protocol/decode.hpp"
+#include "node/gateway/mqtt/publishing/receipts.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+// The ordered topic mqtt/kept, which holds the messages with QoS 1 and 2. The first use creates it.
+#pragma once
+
+#include "node/gateway/common/service.hpp"
+#include "node/gateway/mqtt/events/feed.hpp"
+#include "node/gateway/mqtt/kept/kept_pages.hpp"
+#include "node/gateway/mqtt/state/record.hpp"
+
+#include <algorithm>
+
+namespace boato::gateway::mqtt {
+
+class KeptLog {
+ public:
+  using Done = std::function<void(const Result<void>&)>;
+
+  // The handler gets all events and gaps after the topic was opened. It gets a Status only if the topic was
+  // removed. An event waits for up to a second while `must_wait` is true of it.
+  KeptLog(Context& context, const Table& table, std::function<void(const Item&)> handler,
+          std::function<bool(const Event&)> must_wait)
+      : context_{context}, table_{table}, handler_{std::move(handler)}, must_wait_{std::move(must_wait)} {}
+
+  // `done` may run at once, and may be empty.
+  void open(Done done);
+  // Null until it is open.
+  [[nodiscard]] Topic* topic() { return feed_ ? &topic_ : nullptr; }
+  void on_committed(std::uint64_t number) { committed_ = std::max(committed_, number); }
+  // Calls the handler for the events that need not wait any longer.
+  void resume();
+  // The task runs, possibly at once, when this number is handled, or after two seconds.
+  void when_handled(std::uint64_t number, Loop::Task task);
+  // For these two, it must be open.
+  void read(std::uint64_t number, KeptPages::Done done) { pages_->read(number, std::move(done)); }
+  // The result is 0 if the log is still that of the landmark. Otherwise it is the first number that may now
+  // belong to another event.
+  void find_change(const Landmark& landmark, std::function<void(Result<std::uint64_t>)> done);
+  // The newest event that was handled.
+  [[nodiscard]] const Landmark& landmark() const { return landmark_; }
+
+  [[nodiscard]] std::uint64_t handled() const { return handled_; }
+  // The highest number that this node knows to be committed.
+  [[nodiscard]] std::uint64_t latest() const { return std::max(handled_, committed_); }
+
+ private:
+  struct Opened {
+    Topic topic;
+    Subscription subscription;
+    Landmark last;
+  };
+  static Async<Result<Opened>> open_topic(AsyncPeer& peer, Contract contract);
+  struct Held {
+    Item item;
+    std::chrono::steady_clock::time_point until;
+  };
+  struct Waiter {
+    Loop::Task task;
+    std::chrono::steady_clock::time_point until;
+  };
+  [[nodiscard]] bool must_wait(const Item& item) const;
+  void on_item(const Item& item);
+  void handle(const Item& item);
+  void release_waiters();
+  void check_soon();
+
+  Context& context_;
+  const Table& table_;
+  std::function<void(const Item&)> handler_;
+  std::function<bool(const Event&)> must_wait_;
+  std::deque<Held> held_;
+  std::multimap<std::uint64_t, Waiter> waiters_;
+  Loop::Handle check_;
+  Topic topic_;
+  std::unique_ptr<Feed> feed_;
+  std::shared_ptr<KeptPages> pages_;
+  std::vector<Done> waiting_;
+  bool opening_ = false;
+  std::uint64_t handled_ = 0, committed_ = 0;
+  Landmark landmark_;
+};
+
+}  // namespace boato::gateway::mqtt

@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// Publishes the messages of one session in their order, and acknowledges each after boato's receipt.
+// It outlives the connection until all are done. A retained message in a native topic is stored first: a
+// subscription at another node then finds it in the table, or is in time for its event.
+#pragma once
+
+#include <boato/topic.hpp>
+
+#include "node/gateway/mqtt/delivery/wire.hpp"
+#include "node/gateway/mqtt/publishing/outlets.hpp"
+#include "node/gateway/mqtt/publishing/receipts.hpp"
+#include "node/loop/loop.hpp"
+
+#include <deque>
+
+namespace boato::gateway::mqtt {
+
+struct Broker;
+
+class Publisher : public std::enable_shared_from_this<Publisher> {
+ public:
+  Publisher(Broker& broker, const Record& record) : broker_{broker}, receipts_{record} {}
+
+  // The wire gets the acknowledgement, or the refusal if one is given.
+  void publish(std::shared_ptr<Message> message, std::uint16_t id, std::shared_ptr<Wire> wire,
+               Fault refusal = {});
+  void publish_will(const Message& will);
+
+  [[nodiscard]] Receipts& receipts() { return receipts_; }
+  [[nodiscard]] bool idle() const { return items_.empty(); }
+  // The client should not be read.
+  [[nodiscard]] bool full() const;
+  // The task runs whenever messages are done. It replaces the former one.
+  void on_progress(Loop::Task task) { on_progress_ = std::move(task); }
+
+ private:
+  enum class Stage : std::uint8_t { storing, ready, published, done };
+  struct Pending {
+    std::shared_ptr<Message> message;
+    std::shared_ptr<Wire> wire;  // null for a will
+    std::uint16_t id = 0;
+    Fault fault;
+    Stage stage = Stage::ready;
+    Outlets::Way way{};
+    bool repeat = false, copied = false;
+    std::uint64_t number = 0;  // in mqtt/kept
+    std::uint64_t ticket = 0;  // of Retained::begin_publication()
+  };
+  [[nodiscard]] Pending& at(std::uint64_t serial) { return items_[serial - first_]; }
+  void begin_retaining(Pending& item, std::uint64_t serial);
+  void await_stored(std::uint64_t serial, Stage then);
+  // A message in mqtt/live must name the numbers of the earlier messages of its name.
+  [[nodiscard]] bool awaits_earlier(const Pending& item);
+  // False: it has to be tried again.
+  bool send(Pending& item, std::uint64_t serial);
+  void on_receipt(std::uint64_t serial, const Result<Receipt>& receipt);
+  void on_failure(Pending& item, const Error& error);
+  void advance();
+  void finish(Pending& item);
+
+  Broker& broker_;
+  std::deque<Pending> items_;
+  std::uint64_t first_ = 0,
+                unsent_ = 0;  // the serial numbers of the first item, and of the first that is not sent
+  std::size_t bytes_ = 0;
+  bool retrying_ = false;
+  Receipts receipts_;
+  Loop::Task on_progress_;
+};
+
+}  // namespace boato::gateway::mqtt

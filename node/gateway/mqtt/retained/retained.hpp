@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// The retained messages. Each is the table entry "r/NAME".
+#pragma once
+
+#include "node/gateway/mqtt/retained/retained_writes.hpp"
+#include "node/gateway/mqtt/state/record.hpp"
+
+#include <deque>
+#include <set>
+
+namespace boato::gateway::mqtt {
+
+class Retained {
+ public:
+  Retained(Context& context, Table& table);
+
+  [[nodiscard]] RetainedWrites& writes() { return writes_; }
+  // The next message of the scan, or null at its end.
+  [[nodiscard]] MessagePtr next(RetainedScan& scan) const;
+
+  // A new subscription waits for the retained messages that this gateway is publishing. It then gets each of
+  // them once, as a retained message.
+  // The result is a ticket, or 0 if the message would exceed mqtt.retained_max.
+  [[nodiscard]] std::uint64_t begin_publication(const Message& message);
+  void end_publication(std::uint64_t ticket);
+  void after_publications(Loop::Task task);
+
+  // Deletes some of the messages that have expired.
+  void delete_expired();
+
+ private:
+  struct Stored {
+    std::size_t bytes = 0;
+    WallTime expires_at;
+  };
+  [[nodiscard]] MessagePtr find(const std::string& name) const;
+  void on_change(const std::string& name, const TableEntry* entry);
+
+  Table& table_;
+  RetainedWrites writes_{table_};
+  const std::size_t bytes_max_;
+  std::map<std::string, Stored, std::less<>> names_;
+  std::set<std::pair<WallTime, std::string>> expiries_;
+  std::size_t bytes_ = 0, unwritten_bytes_ = 0, deleting_ = 0;
+  std::uint64_t last_ticket_ = 0;
+  std::map<std::uint64_t, std::size_t> tickets_;  // with the bytes that each has reserved
+  std::deque<std::pair<std::uint64_t, Loop::Task>> waiting_;
+};
+
+}  // namespace boato::gateway::mqtt
