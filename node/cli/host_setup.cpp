@@ -6,6 +6,7 @@
 #include "node/host/config/identity_file.hpp"
 #include "node/util/file_text.hpp"
 #include "node/util/json.hpp"
+#include "node/util/line_ends.hpp"
 #include "node/util/text.hpp"
 
 #include <pwd.h>
@@ -34,7 +35,7 @@ bool is_present(const fs::path& path) {
 // The package's file has only comments and empty tables.
 bool has_settings(const fs::path& config) {
   if (!is_present(config)) return false;
-  std::istringstream lines{text_of_file(config).value_or("unreadable")};
+  std::istringstream lines{with_line_feeds(text_of_file(config).value_or("unreadable"))};
   for (std::string line; std::getline(lines, line);) {
     line.resize(std::min(line.find('#'), line.size()));
     const std::size_t first = line.find_first_not_of(" \t\r");

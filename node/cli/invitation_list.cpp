@@ -4,6 +4,7 @@
 #include "node/host/api/identities.hpp"
 #include "node/host/base/durable_files.hpp"
 #include "node/util/file_text.hpp"
+#include "node/util/line_ends.hpp"
 #include "node/util/text.hpp"
 
 #include <sstream>
@@ -34,7 +35,7 @@ Result<std::vector<IssuedInvitation>> read_invitations(const std::string& author
   if (::access(path.c_str(), F_OK) != 0) return issued;
   const auto content = read_file(path, std::size_t{256} << 20);
   if (!content) return content.error();
-  std::istringstream lines{*content};
+  std::istringstream lines{with_line_feeds(*content)};
   for (std::string line; std::getline(lines, line);) {
     std::string format, name, encoded;
     std::istringstream{line} >> format >> name >> encoded;

@@ -43,6 +43,7 @@ std::optional<Result<std::string>> PayloadSource::next_line() {
   if (text_.empty() || (!ended_ && !skipping_)) return std::nullopt;
   searched_ = 0;
   std::string line = std::exchange(text_, {});  // the last line may have no end
+  has_cr_line_ends_ = line.find('\r') < line.size() - 1;
   if (skipping_) return payload_too_large();
   return line;
 }

@@ -25,6 +25,8 @@ class PayloadSource {
   void read_some();                                           // stdin is readable
   void stop();                                                // no more
   [[nodiscard]] bool ended() const { return ended_ && !whole_ && !error_ && taken_ >= text_.size(); }
+  // The last line had no LF, but a CR inside it.
+  [[nodiscard]] bool has_cr_line_ends() const { return has_cr_line_ends_; }
 
  private:
   std::optional<Result<std::string>> next_line();
@@ -36,6 +38,7 @@ class PayloadSource {
   bool ended_ = false;        // nothing more comes from stdin
   bool whole_ = false;        // `text_` is one payload, which has not been taken
   bool skipping_ = false;     // the rest of a line that is too long
+  bool has_cr_line_ends_ = false;
   std::optional<Error> error_;
 };
 

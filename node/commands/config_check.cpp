@@ -2,6 +2,7 @@
 #include "node/commands/config_check.hpp"
 
 #include "node/format/item_json.hpp"
+#include "node/gateway/common/settings.hpp"
 #include "node/gateway/common/users.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/http/http_server.hpp"
@@ -59,7 +60,11 @@ std::optional<Error> first_fault(const Config& config) {
       if (const auto address = parse_http_address(http, key); !address) return address.error();
   for (const char* key : {"gateway.users_file", "http.users_file"})
     if (const std::string& file = config.text(key); !file.empty() && ::access(file.c_str(), R_OK) == 0)
-      if (const auto users = gateway::read_users(file, key); !users) return users.error();
+      if (const auto users = gateway::read_users(
+              file, key,
+              std::string_view{key}.starts_with("gateway") && gateway::serves_mqtt_without_amqp(config));
+          !users)
+        return users.error();
   AttributeSet attributes;
   const auto checked = check_options(config.options(attributes));
   return checked ? std::nullopt : std::optional{checked.error()};

@@ -55,7 +55,7 @@ Exit print_password_hash(bool scram, Report& report) {
   if (password.starts_with("\xef\xbb\xbf")) password.erase(0, 3);
   for (const char end : {'\n', '\r'})
     if (password.ends_with(end)) password.pop_back();
-  if (password.empty() || password.find('\n') != std::string::npos)
+  if (password.empty() || password.find_first_of("\r\n") != std::string::npos)
     return report.error(
         Error{Errc::bad_config, "stdin must have one line with the password, of at most 4 KiB"});
   const auto hash = gateway::hash_password(password);

@@ -318,6 +318,8 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
     }
   }
   publisher.end();
+  if (source.has_cr_line_ends())
+    report.say("lines that end in CR alone count as one payload: convert the line ends to LF");
   return stopped_by != Exit::done ? stopped_by : publisher.exit();
 }
 

@@ -2,6 +2,7 @@
 #include "node/config/config_file.hpp"
 
 #include "node/util/file_text.hpp"
+#include "node/util/line_ends.hpp"
 #include "node/util/nearest.hpp"
 #include "node/util/text.hpp"
 
@@ -86,8 +87,9 @@ std::optional<Json> typed(const toml::node& node) {
 }  // namespace
 
 Result<void> ConfigFile::read(const std::string& path, Config& into) {
-  const auto content = read_file(path, config_bytes_max);
+  auto content = read_file(path, config_bytes_max);
   if (!content) return Error{Errc::bad_config, "the configuration: " + content.error().detail};
+  *content = with_line_feeds(std::move(*content));
   if (const std::size_t line = line_with_deep_key(*content); line > 0)
     return Error{Errc::bad_config, path + ':' + std::to_string(line) +
                                        ":1: the keys of one entry must not have more than " +

@@ -187,8 +187,10 @@ void Gateway::stop() {
 Result<void> Gateway::reload_users() {
   const std::string path = settings_.text("gateway.users_file");
   if (path.empty()) return {};
-  auto users = read_users(path);
+  auto users = read_users(path, "gateway.users_file", serves_mqtt_without_amqp(settings_));
   if (!users) return users.error();
+  for (const auto& [name, user] : *users)
+    for (const std::string& warning : user->warnings) context_.log("warn", "users.pattern", warning);
   call([&] {
     shared_.credentials.set_users(std::move(*users));
     for (const auto& [key, connection] : connections_) connection->on_users_changed();

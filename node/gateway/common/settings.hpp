@@ -4,6 +4,7 @@
 
 #include "node/util/units.hpp"
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <string>
@@ -18,6 +19,14 @@ inline constexpr std::array listener_keys{"listen", "tls_listen", "ws_listen", "
   return key == "tls_listen" || key == "wss_listen";
 }
 [[nodiscard]] inline bool uses_websocket(std::string_view key) { return key.starts_with("ws"); }
+
+// `settings` is a Settings, or the node's configuration.
+template <class Source>
+[[nodiscard]] bool serves_mqtt_without_amqp(const Source& settings) {
+  const auto has = [&](const std::string& key) { return !settings.text(key).empty(); };
+  return !has("amqp.listen") && !has("amqp.tls_listen") &&
+         std::ranges::any_of(listener_keys, [&](const char* key) { return has(std::string{"mqtt."} + key); });
+}
 
 struct Settings {
   std::map<std::string, std::vector<std::string>, std::less<>> values;  // by full key, such as "mqtt.listen"

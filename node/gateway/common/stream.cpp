@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/common/stream.hpp"
 
+#include "node/util/file_text.hpp"
 #include "node/util/printable.hpp"
 
 #include <openssl/err.h>
@@ -13,6 +14,7 @@
 #include <cerrno>
 #include <cstring>
 #include <ctime>
+#include <filesystem>
 
 namespace boato::gateway {
 namespace {
@@ -45,6 +47,16 @@ bool load_revocations(SSL_CTX* tls, const std::string& file) {
   return X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK | X509_V_FLAG_CRL_CHECK_ALL) == 1;
 }
 
+// OpenSSL skips a PEM block whose lines end in CR alone, and reports nothing if the file has other blocks.
+bool has_cr_pem_block(const std::string& path) {
+  std::error_code unknown;
+  if (!std::filesystem::is_regular_file(path, unknown)) return false;
+  const std::string text = text_of_file(path).value_or("");
+  for (auto at = text.find("-----BEGIN"); at != std::string::npos; at = text.find("-----BEGIN", at + 1))
+    if (text.find("\r-----END", at) < text.find('\n', at)) return true;
+  return false;
+}
+
 }  // namespace
 
 std::uint64_t certificate_expires_us(const TlsContext& tls) {
@@ -69,6 +81,11 @@ Result<TlsContext> load_tls(const Settings& settings) {
     return Error{Errc::bad_config,
                  "gateway.require_certificate and gateway.tls_crl_file need gateway.tls_client_ca_file"};
   if (certificate.empty()) return TlsContext{};
+  for (const char* name : {"gateway.tls_cert_file", "gateway.tls_key_file", "gateway.tls_client_ca_file",
+                           "gateway.tls_crl_file"})
+    if (has_cr_pem_block(settings.text(name)))
+      return Error{Errc::bad_config, std::string{name} + " '" + printable(settings.text(name)) +
+                                         "' has lines that end in CR alone: convert the line ends to LF"};
   const TlsContext context{SSL_CTX_new(TLS_server_method()), SSL_CTX_free};
   const auto unusable = [&](const char* name) {
     return Error{Errc::bad_config, std::string{name} + " '" + printable(settings.text(name)) +

@@ -3,6 +3,7 @@
 
 #include "node/gateway/common/scram.hpp"
 #include "node/util/file_text.hpp"
+#include "node/util/line_ends.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/units.hpp"
 #include "overlay/parse/topic_pattern.hpp"
@@ -11,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <sstream>
 
 namespace boato::gateway {
@@ -30,26 +32,68 @@ bool glob_matches(std::string_view pattern, std::string_view name) {
   }
 }
 
-bool any_matches(const std::vector<std::string>& patterns, std::string_view name) {
-  return std::ranges::any_of(patterns, [&](const std::string& pattern) {
-    return pattern.find('*') == std::string::npos ? wildcards_match(pattern, name)
-                                                  : glob_matches(pattern, name);
-  });
-}
-
-// Why the pattern can match no name, or nothing.
-std::string_view pattern_fault(std::string_view pattern) {
-  if (pattern.empty()) return "is empty";
-  if (printable(pattern) != pattern) return "is not printable UTF-8";
+// Why a + or # of the pattern is no wildcard, or nothing.
+std::string_view wildcard_fault(std::string_view pattern) {
   if (pattern.find('*') != std::string_view::npos && pattern.find_first_of("+#") != std::string_view::npos)
     return "mixes * with + or #";
   for (Levels levels = pattern; levels;) {
     const std::string_view level = take_level(levels);
     if (level == "#" && levels) return "has # before its last level";
     if (level.size() > 1 && level.find_first_of("+#") != std::string_view::npos)
-      return "has + or # within a level; * matches any text";
+      return "has + or # within a level";
   }
   return {};
+}
+
+bool any_matches(const std::vector<std::string>& patterns, std::string_view name) {
+  return std::ranges::any_of(patterns, [&](const std::string& pattern) {
+    return glob_matches(pattern, name) || (wildcards_match(pattern, name) && wildcard_fault(pattern).empty());
+  });
+}
+
+struct UserWord {
+  std::string text;
+  bool is_quoted = false;
+};
+
+// Splits a line at white space, and removes the quotes. A quote opens only where a right or a pattern begins.
+Result<std::vector<UserWord>> split_rights(std::string_view line) {
+  std::vector<UserWord> words(1);
+  for (std::size_t at = 0; at < line.size(); ++at) {
+    UserWord& word = words.back();
+    const char letter = line[at];
+    const bool begins =
+        word.text.empty() || word.text == "read=" || word.text == "write=" || word.text.ends_with(',');
+    if (begins && (letter == '"' || letter == '\'')) {
+      const std::size_t end = line.find(letter, at + 1);
+      if (end == std::string_view::npos) return Error{Errc::bad_config, "a quote is not closed"};
+      word.text += line.substr(at + 1, end - at - 1);
+      word.is_quoted = true;
+      at = end;
+    } else if (std::isspace(static_cast<unsigned char>(letter)) == 0) {
+      word.text += letter;
+    } else {
+      words.emplace_back();
+    }
+  }
+  std::erase_if(words, [](const UserWord& word) { return word.text.empty(); });
+  return words;
+}
+
+// The result is a warning, or empty.
+Result<std::string> check_right(const std::string& pattern, bool is_quoted, bool is_for_mqtt) {
+  const std::string shown = "'" + printable(pattern) + "'";
+  if (printable(pattern) != pattern)
+    return Error{Errc::bad_config, shown + " can match nothing: it is not printable UTF-8"};
+  for (const char* mark : {"\u201c", "\u201d", "\u201e", "\u2018", "\u2019", "\u00ab", "`", "["})
+    if (!is_quoted && pattern.starts_with(mark))
+      return shown + " matches only names that begin with " + mark + ": quote a pattern with \" or '";
+  const std::string fault{wildcard_fault(pattern)};
+  if (fault.empty()) return std::string{};
+  if (is_for_mqtt && !is_quoted && (pattern + '/').find("#/") != std::string::npos)
+    return Error{Errc::bad_config,
+                 shown + " can match nothing in MQTT: it " + fault + "; put an AMQP name in quotes"};
+  return shown + ' ' + fault + ", so these signs are literal and match only AMQP names";
 }
 
 // libsodium accepts a digest of any length, so a hash that lost its end would only reject every password.
@@ -62,12 +106,16 @@ bool is_password_hash(const std::string& hash) {
 }
 
 // The error names what is wrong with the line.
-Result<User> parse_user(std::istringstream& words, std::string name) {
+Result<User> parse_user(std::istringstream& words, std::string name, bool is_for_mqtt) {
   User user{std::move(name), {}, {}, {}};
   words >> user.hash;
   if (user.hash != "-" && !is_password_hash(user.hash))
     return Error{Errc::bad_config, "the second word must be the output of 'boato key password', or -"};
-  for (std::string word; words >> word;) {
+  std::string rest;
+  std::getline(words, rest);
+  const auto rights = split_rights(rest);
+  if (!rights) return rights.error();
+  for (const auto& [word, is_quoted] : *rights) {
     const std::string right = word.substr(0, word.find('=') + 1);
     if (right == "scram=") {
       user.scram = word.substr(right.size());
@@ -77,9 +125,9 @@ Result<User> parse_user(std::istringstream& words, std::string name) {
     if (right != "read=" && right != "write=")
       return Error{Errc::bad_config, "'" + printable(word) + "' must begin with read= or write="};
     for (std::string& pattern : parse_list(word.substr(right.size()))) {
-      if (const std::string_view fault = pattern_fault(pattern); !fault.empty())
-        return Error{Errc::bad_config,
-                     "'" + printable(pattern) + "' can match nothing: it " + std::string{fault}};
+      const auto warning = check_right(pattern, is_quoted, is_for_mqtt);
+      if (!warning) return warning.error();
+      if (!warning->empty()) user.warnings.push_back(*warning);
       (right == "read=" ? user.read : user.write).push_back(std::move(pattern));
     }
   }
@@ -112,19 +160,24 @@ std::optional<bool> ProvenPasswords::verdict(const User& user, std::string_view 
   return at->second.second == proof_of(password);
 }
 
-Result<Users> read_users(const std::string& path, std::string_view key) {
+Result<Users> read_users(const std::string& path, std::string_view key, bool is_for_mqtt) {
   const auto content = read_file(path, std::size_t{64} << 20);
   if (!content) return Error{Errc::bad_config, std::string{key} + ": " + content.error().detail};
+  if (content->starts_with("\xff\xfe") || content->starts_with("\xfe\xff"))
+    return Error{Errc::bad_config,
+                 printable(path) + ":1: the file has a UTF-16 byte order mark: save it as UTF-8"};
   Users users;
-  std::istringstream lines{content->starts_with("\xef\xbb\xbf") ? content->substr(3) : *content};
+  std::istringstream lines{
+      with_line_feeds(content->starts_with("\xef\xbb\xbf") ? content->substr(3) : *content)};
   std::size_t number = 0;
   for (std::string line; std::getline(lines, line);) {
     const std::string place = printable(path) + ':' + std::to_string(++number) + ": ";
     std::istringstream words{line};
     std::string name;
     if (!(words >> name) || name.starts_with('#')) continue;
-    auto user = parse_user(words, name);
+    auto user = parse_user(words, name, is_for_mqtt);
     if (!user) return Error{Errc::bad_config, place + user.error().detail};
+    for (std::string& warning : user->warnings) warning.insert(0, place);
     if (!users.emplace(name, std::make_shared<const User>(std::move(*user))).second)
       return Error{Errc::bad_config, place + "the user " + printable(name) + " is listed twice"};
   }

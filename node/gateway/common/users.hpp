@@ -2,7 +2,7 @@
 // The users of the gateways, and the names that each one may read and write.
 // Each line of the users file is "NAME HASH read=PATTERN,... write=PATTERN,...". The hash is the output of
 // `boato key password`, or "-" for a user who logs in by certificate only. A pattern has the wildcards
-// of a grant, or else '*' for any text. A line may also have the word "scram=KEYS".
+// of a grant, or else '*' for any text. It may be in quotes. A line may also have the word "scram=KEYS".
 #pragma once
 
 #include <boato/result.hpp>
@@ -20,7 +20,8 @@ namespace boato::gateway {
 struct User {
   std::string name, hash;
   std::vector<std::string> read, write;
-  std::string scram{};  // see scram.hpp; empty: the user cannot log in with SCRAM
+  std::string scram{};                  // see scram.hpp; empty: the user cannot log in with SCRAM
+  std::vector<std::string> warnings{};  // about rights that may not mean what was intended
 
   // `resource` is a Kafka topic, an AMQP queue or exchange, or an MQTT name.
   [[nodiscard]] bool may_read(std::string_view resource) const;
@@ -50,8 +51,11 @@ class ProvenPasswords {
   std::map<std::string, std::pair<std::string, Proof>> proofs_;  // by name, with the user's hash
 };
 
-// `key` names the setting in errors. Errors: bad_config.
-[[nodiscard]] Result<Users> read_users(const std::string& path, std::string_view key = "gateway.users_file");
+// `key` names the setting in errors. A + or # that is no wildcard is literal, because AMQP names may have
+// one. With `is_for_mqtt`, a # at the end of a level is a mistyped wildcard instead, unless it is in quotes.
+// Errors: bad_config.
+[[nodiscard]] Result<Users> read_users(const std::string& path, std::string_view key = "gateway.users_file",
+                                       bool is_for_mqtt = false);
 // Errors: internal.
 [[nodiscard]] Result<std::string> hash_password(std::string_view password);
 

@@ -48,6 +48,42 @@ class Case(unittest.TestCase):
         self.assertEqual(watcher.message().name, "end")
 
 
+class Files(Case):
+    def setUp(self) -> None:
+        self.start()
+        self.digest = self.file("users").read_text().split()[1]
+
+    def test_quoted_rights_and_lines_that_end_in_cr(self) -> None:
+        self.file("users").write_text(f"# users\rana {self.digest} read=\"s/*\",'living room/#' write=\"t, s/*\"\r")
+        self.add_node()
+        ana = self.connect(login=ANA)
+        self.assertEqual([ana.subscribe(text) for text in ("s/#", "living room/lamp", "t")], [0, 0, 0x87])
+        self.assertEqual((ana.publish("s/1", "x", 1), ana.message().name), (0, "s/1"))
+
+    def test_literal_signs_of_amqp_names_load_and_are_no_wildcards(self) -> None:
+        self.file("users").write_text(f"ana {self.digest} read=c++,jobs#1,c++.*,'a/#/b'\n")
+        self.add_node()
+        self.node.need(lambda: "users:1: 'c++'" in self.node.err(), "a warning")
+        self.assertEqual(self.connect(login=ANA).subscribe("a/x"), 0x87)
+        self.file("users").write_text(f"ana {self.digest} read=logs.#,c#\n")
+        self.file("c.toml").write_text('gateway.users_file = "users"\namqp.listen = "5672"\nmqtt.listen = "1883"\n')
+        self.lab.run("config", "check", "--config", "c.toml").ok()
+
+    def test_a_configuration_with_cr_names_an_open_quote(self) -> None:
+        self.file("users").write_text("# users\rana - read=\"s/*\r")
+        self.file("c.toml").write_text('# settings\r[gateway]\rusers_file = "users"\r')
+        self.assertIn("users:2: a quote is not closed", self.lab.run("config", "check", "--config", "c.toml").error)
+
+    def test_cr_is_named_where_it_ends_no_line(self) -> None:
+        self.add_node()
+        self.assertIn("CR alone", self.node.run("pub", "t", "--lines", stdin=b"a\rb\r").error)
+        self.assertIn("one line", self.lab.run("key", "password", stdin=b"a\rb\r").error)
+        authority = self.file("ca.pem").read_text()
+        self.file("ca.pem").write_text(authority + authority.replace("\n", "\r"))
+        self.node.send(signal.SIGHUP)
+        self.node.need(lambda: "CR alone" in self.node.err(), "the cause")
+
+
 class Users(Case):
     def setUp(self):
         self.start()

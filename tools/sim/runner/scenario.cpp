@@ -104,9 +104,9 @@ class Parser {
 
   std::optional<Scenario> parse(std::string_view text, Size size) {
     while (!text.empty()) {
-      const std::size_t end = std::min(text.find('\n'), text.size());
+      const std::size_t end = std::min(text.find_first_of("\r\n"), text.size());
       std::string_view line = text.substr(0, end);
-      text.remove_prefix(std::min(end + 1, text.size()));
+      text.remove_prefix(std::min(end + (text.substr(end, 2) == "\r\n" ? 2 : 1), text.size()));
       ++line_;
       bool quoted = false;
       for (std::size_t i = 0; i < line.size(); ++i) {
