@@ -35,6 +35,8 @@ class Client {
   // none.
   virtual void close(std::string_view reason = {}) = 0;
   [[nodiscard]] virtual bool closed() const = 0;
+  // The client has closed its side, and none of its input is left. It also works while reading is paused.
+  [[nodiscard]] virtual bool hung_up() const { return false; }
 
   // Checks a name and a password, or the client's certificate. `done` runs later on this thread, unless the
   // connection has closed. Errors: not_allowed, would_block (too many logins wait).

@@ -4,6 +4,7 @@
 #include "node/util/printable.hpp"
 
 #include <netdb.h>
+#include <poll.h>
 #include <sys/socket.h>
 
 #include <array>
@@ -44,6 +45,17 @@ void Connection::start(std::shared_ptr<Session> session) {
 
 std::string Connection::local_address() const {
   return stream_ ? socket_address(stream_->fd(), false) : std::string{};
+}
+
+// With TLS, the unread bytes may be only the closing alert.
+bool Connection::hung_up() const {
+  if (!stream_) return true;
+  pollfd state{stream_->fd(), POLLRDHUP, 0};
+  if (!input_.empty() || stream_->has_input() || ::poll(&state, 1, 0) <= 0) return false;
+  constexpr ssize_t alert_bytes_max = 31;
+  std::array<char, alert_bytes_max + 1> unread{};
+  return ::recv(state.fd, unread.data(), unread.size(), MSG_PEEK | MSG_DONTWAIT) <=
+         (stream_->encrypted() ? alert_bytes_max : 0);
 }
 
 ClientInfo Connection::info() const {

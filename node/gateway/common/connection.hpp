@@ -59,6 +59,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
   bool conclude_login(const std::string& name, const Result<void>& proof) override;
   [[nodiscard]] std::string remote_address() const override { return address_; }
   [[nodiscard]] const User& user() const override;
+  [[nodiscard]] bool hung_up() const override;
   [[nodiscard]] bool revoked() const override { return revoked_; }
   void set_label(std::string label) override { label_ = std::move(label); }
   [[nodiscard]] std::string local_address() const override;

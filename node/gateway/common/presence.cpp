@@ -17,7 +17,7 @@ Result<std::unique_ptr<Presence>> Presence::join(Context& context, std::string_v
   if (!subscription) return subscription.error();
   presence->subscription_ = std::move(*subscription);
   presence->gateways_ = presence->topic_.members();
-  presence->seconds_ = context.loop.every(std::chrono::seconds{1}, [self] { self->read_members(); });
+  presence->seconds_ = context.loop.every(std::chrono::seconds{1}, [self] { self->on_second(); });
   return presence;
 }
 
@@ -48,7 +48,7 @@ void Presence::on_item(const Item& item) {
   if (!is_note && on_announcement_) on_announcement_();
 }
 
-// If it cannot be published, a writer waits for its full second.
+// If it cannot be published, the writer asks again.
 void Presence::announce(std::uint64_t version) {
   announced_ = version;
   send_note({});
@@ -60,13 +60,25 @@ void Presence::send_note(std::vector<Attribute> attributes) {
                          {.attributes = std::move(attributes), .receipt = ReceiptLevel::accepted}));
 }
 
-void Presence::await(std::uint64_t version, Loop::Task done) {
-  const auto at = waiters_.insert(waiters_.end(), {version, std::move(done)});
-  at->timeout = context_.loop.after(std::chrono::seconds{1}, [this, at] {
-    at->version = 0;
-    release_waiters();
-  });
+void Presence::await(std::uint64_t version, std::function<void(const Result<void>&)> done) {
+  waiters_.push_back({version, std::move(done)});
   release_waiters();
+}
+
+void Presence::on_second() {
+  constexpr int seconds_max = 30;
+  read_members();
+  for (Waiter& waiter : waiters_) ++waiter.seconds;
+  while (!waiters_.empty() && waiters_.front().seconds > seconds_max) {
+    const Waiter waiter = std::move(waiters_.front());
+    waiters_.pop_front();
+    std::string detail = "the change is stored, but these gateways have not applied it:";
+    for (const Member& gateway : gateways_)
+      if (gateway.id != context_.peer.id() && versions_[gateway.id] < waiter.version)
+        detail += ' ' + to_text(gateway.id);
+    context_.log("warn", "table.lagging", detail);
+    waiter.done(Error{Errc::timeout, detail});
+  }
 }
 
 void Presence::release_waiters() {
@@ -75,9 +87,9 @@ void Presence::release_waiters() {
   for (const Member& gateway : gateways_)
     if (gateway.id != context_.peer.id()) everywhere = std::min(everywhere, versions_[gateway.id]);
   while (!waiters_.empty() && waiters_.front().version <= everywhere) {
-    const Loop::Task done = std::move(waiters_.front().done);
+    const auto done = std::move(waiters_.front().done);
     waiters_.pop_front();
-    done();
+    done({});
   }
 }
 

@@ -22,8 +22,10 @@ class Presence {
   // It is called when another gateway has announced a version.
   void on_announcement(Loop::Task task) { on_announcement_ = std::move(task); }
   void announce(std::uint64_t version);
-  // `done` runs when all other gateways have announced the version, or after a second.
-  void await(std::uint64_t version, Loop::Task done);
+  // `done` runs when each other gateway has announced the version or has left. Errors: timeout.
+  void await(std::uint64_t version, std::function<void(const Result<void>&)> done);
+  // A waiter has waited for a second, so an announcement may be lost.
+  [[nodiscard]] bool is_overdue() const { return !waiters_.empty() && waiters_.front().seconds > 1; }
 
   // A note is the last announcement again, with attributes. Gateways of older releases ignore those.
   void send_note(std::vector<Attribute> attributes);
@@ -32,12 +34,13 @@ class Presence {
  private:
   struct Waiter {
     std::uint64_t version = 0;
-    Loop::Task done;
-    Loop::Handle timeout{};
+    std::function<void(const Result<void>&)> done;
+    int seconds = 0;
   };
 
   explicit Presence(Context& context) : context_{context} {}
   void on_item(const Item& item);
+  void on_second();
   void read_members();
   void release_waiters();
 

@@ -126,12 +126,15 @@ void Table::on_opened(Opened opened, std::size_t asked_before) {
 
 // A machine is fenced when its topic was removed or founded anew.
 void Table::on_second() {
+  // An empty write makes every gateway announce its version again.
+  if (machine_ && presence_->is_overdue()) write({}, {}, Visible::everywhere);
   if (machine_) {
     const auto read = machine_->read(
         0, [] {}, Duration{0});
     if (read || read.error().code == Errc::timeout) return;
     context_.log("warn", "table.restarted", topic_ + ": " + read.error().detail);
     machine_.reset();
+    ++restarts_;
   }
   connect();
 }
@@ -173,7 +176,9 @@ bool Table::post(const Write& write) {
     if (outcome->result != write_done)
       return done(Error{Errc::expect_failed, "another write of the table came first"});
     if (visible == Visible::here) return done(outcome->version);
-    presence_->await(outcome->version, [done, version = outcome->version] { done(version); });
+    presence_->await(outcome->version, [done, version = outcome->version](const Result<void>& applied) {
+      done(applied ? Result<std::uint64_t>{version} : applied.error());
+    });
   };
   const auto later = context_.loop.here(answer);
   const Result<void> posted = machine_ ? machine_->post(bytes(write.operation), later)

@@ -17,7 +17,7 @@ class Table {
  public:
   enum class Visible : std::uint8_t {
     here,        // a quorum has the write, and find() sees it
-    everywhere,  // every live gateway has applied it too, or a second has passed
+    everywhere,  // every other gateway has applied it too, or has left
   };
   // It gets the version of the write. It runs later, and may be empty.
   using Done = std::function<void(const Result<std::uint64_t>&)>;
@@ -50,6 +50,8 @@ class Table {
   }
   [[nodiscard]] const std::vector<Member>& gateways() const { return presence_->gateways(); }
   [[nodiscard]] Presence& presence() { return *presence_; }
+  // How often the topic was removed or created again. Entries then vanish without a write.
+  [[nodiscard]] std::uint64_t restarts() const { return restarts_; }
   // No write or refresh is unanswered.
   [[nodiscard]] bool idle() const { return unanswered_ == 0 && unsent_.empty() && posting_.empty(); }
 
@@ -85,6 +87,7 @@ class Table {
   std::deque<Write> posting_;  // until the outbox has room
   std::vector<std::function<void(const Result<void>&)>> refreshes_;
   std::size_t unanswered_ = 0;
+  std::uint64_t restarts_ = 0;
   TableEntries entries_;
   std::vector<Watcher> watchers_;
   Loop::Handle seconds_, retry_;

@@ -15,11 +15,14 @@ boato_gateway(mqtt
     events/events.cpp
     events/feed.cpp
     kept/backlogs.cpp
+    kept/epochs.cpp
     kept/kept_log.cpp
     kept/kept_pages.cpp
+    kept/log_cut.cpp
     live/fences.cpp
     live/interest.cpp
     live/live_feed.cpp
+    live/stale_messages.cpp
     protocol/decode.cpp
     protocol/encode.cpp
     protocol/names.cpp
@@ -30,6 +33,8 @@ boato_gateway(mqtt
     retained/retained_writes.cpp
     service.cpp
     session/client_handler.cpp
+    session/closer.cpp
+    session/opener.cpp
     session/reaper.cpp
     session/registry.cpp
     session/subscribing.cpp

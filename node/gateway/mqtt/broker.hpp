@@ -6,8 +6,9 @@
 #include "node/gateway/mqtt/delivery/server_status.hpp"
 #include "node/gateway/mqtt/delivery/shares.hpp"
 #include "node/gateway/mqtt/events/events.hpp"
-#include "node/gateway/mqtt/kept/kept_log.hpp"
+#include "node/gateway/mqtt/kept/epochs.hpp"
 #include "node/gateway/mqtt/live/live_feed.hpp"
+#include "node/gateway/mqtt/live/stale_messages.hpp"
 #include "node/gateway/mqtt/publishing/outlets.hpp"
 #include "node/gateway/mqtt/retained/retained.hpp"
 #include "node/gateway/mqtt/state/record_store.hpp"
@@ -37,20 +38,30 @@ struct Broker {
 
   Fences fences{context, table.presence()};
   // A message in one of the two topics waits for the earlier messages of its name in the other one.
-  KeptLog kept{context, table, on_kept, [this](const Event& event) {
-                 const std::uint64_t follows = count_in(event, "mqtt.follows");
-                 return follows != 0 && live.awaits({event.id().publisher, 0, follows}, event.key());
-               }};
+  KeptLog kept{context, table, on_kept,
+               [this](const Event& event, Duration waited) { return live.holds_back(event, waited); }};
+  Epochs epochs{context, kept};
   Router router{context, kept};
   ServerStatus status{context, router};
   LiveFeed live{context, fences, [this](const Item& item) {
-                  router.on_item(item);
+                  const auto* event = std::get_if<Event>(&item);
+                  if (event != nullptr && stale.includes(*event))
+                    ++context.counts.drops["taken_over"];
+                  else
+                    router.on_item(item);
                   kept.resume();
                 }};
-  Outlets outlets{context, live_handle, kept, fences};
-  Retained retained{context, table};
+  Outlets outlets{context, live_handle, kept, fences, epochs};
+  Retained retained{context, table, kept};
   RecordStore records{context, table};
   Shares shares{context, table, records};
+  StaleMessages stale{records};
+  std::set<std::string_view> warnings{};
+
+  // Logs once that something was accepted without its full effect. The text must be a literal.
+  void warn_once(std::string_view text) {
+    if (warnings.insert(text).second) context.log("warn", "mqtt.setting", std::string{text});
+  }
 };
 
 }  // namespace boato::gateway::mqtt

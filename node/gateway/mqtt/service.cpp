@@ -15,7 +15,10 @@ class MqttService final : public Service {
   MqttService(Context& context, std::unique_ptr<Table> table, Topic live)
       : table_{std::move(table)},
         broker_{context, *table_, std::move(live), [this](const Item& item) { on_kept(item); }},
-        seconds_{context.loop.every(std::chrono::seconds{1}, [this] { on_second(); })} {}
+        seconds_{context.loop.every(std::chrono::seconds{1}, [this] { on_second(); })} {
+    if (broker_.inflight_max != context.settings.number("mqtt.inflight_max"))
+      broker_.warn_once("mqtt.inflight_max must be from 1 to 16384, so the nearest of these applies");
+  }
 
   // It waits for the peer.
   Result<void> subscribe_to_native_topics() {
@@ -41,14 +44,14 @@ class MqttService final : public Service {
   [[nodiscard]] std::shared_ptr<Session> accept(std::shared_ptr<Client> client,
                                                 std::string_view listener) override {
     if (!uses_websocket(listener))
-      return std::make_shared<ClientHandler>(broker_, registry_, std::move(client));
+      return std::make_shared<ClientHandler>(broker_, registry_, opener_, std::move(client));
     auto socket = std::make_shared<WebSocket>(broker_.context.loop, origins_, std::move(client));
-    socket->carry(std::make_shared<ClientHandler>(broker_, registry_, socket));
+    socket->carry(std::make_shared<ClientHandler>(broker_, registry_, opener_, socket));
     return socket;
   }
 
   [[nodiscard]] bool idle() const override {
-    return broker_.unfinished_messages == 0 && registry_.idle() && broker_.records.idle();
+    return broker_.unfinished_messages == 0 && registry_.idle() && closer_.idle() && broker_.records.idle();
   }
 
  private:
@@ -56,17 +59,23 @@ class MqttService final : public Service {
     if (const auto* event = std::get_if<Event>(&item)) on_kept(*event, message_of(*event));
     if (const auto* gap = std::get_if<Gap>(&item))
       registry_.each_subscriber([&](Subscriber& subscriber) { subscriber.on_gap(gap->first); });
+    if (std::holds_alternative<Gap>(item)) broker_.retained.on_gap();
     if (!std::holds_alternative<Status>(item)) return;
     registry_.each_subscriber([](Subscriber& subscriber) { subscriber.on_restart(1); });
     backlogs_.on_restart();
+    broker_.stale.on_restart();
   }
 
   void on_kept(const Event& event, const MessagePtr& message) {
+    if (message) {
+      broker_.epochs.on_kept(*message);
+      broker_.stale.on_kept(event.number(), *message);
+    }
     if (message && message->stores)
       broker_.retained.writes().put(message, event.id().publisher == broker_.context.peer.id());
     else if (message && message->retain)
       broker_.retained.writes().forget(message->name);
-    broker_.router.on_kept(event.number(), message);
+    if (!message || !closer_.take_delivered(*message)) broker_.router.on_kept(event.number(), message);
     backlogs_.on_kept(event.number(), message);
   }
 
@@ -79,7 +88,7 @@ class MqttService final : public Service {
     backlogs_.on_second();
     registry_.on_second();
     broker_.status.on_second(registry_.size());
-    reaper_.sweep();
+    reaper_.on_second();
   }
 
   std::unique_ptr<Table> table_;
@@ -88,8 +97,10 @@ class MqttService final : public Service {
   OriginRule origins_{broker_.context.settings.list("mqtt.ws_origins"),
                       !broker_.context.settings.text("gateway.users_file").empty() &&
                           broker_.context.settings.text("gateway.tls_client_ca_file").empty()};
-  Registry registry_{broker_};
-  Reaper reaper_{broker_, registry_};
+  Closer closer_{broker_};
+  Registry registry_{broker_, closer_};
+  Opener opener_{broker_, closer_, registry_};
+  Reaper reaper_{broker_, closer_, opener_};
   Backlogs backlogs_{broker_};
   std::vector<std::unique_ptr<Feed>> natives_;
   Loop::Handle seconds_;

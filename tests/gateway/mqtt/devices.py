@@ -79,7 +79,8 @@ class Wills(Case):
         self.assertEqual(self.retained(B, self.name), "Online")
 
     def test_a_node_that_was_suspended_publishes_no_will_of_a_device_that_has_moved(self):
-        moved = self.device(C, self.name)
+        stays = f"{self.name}-stays"
+        moved, staying = self.device(C, self.name), self.device(C, stays)
         os.kill(C.pid, signal.SIGSTOP)
         try:
             moved.close()
@@ -89,9 +90,15 @@ class Wills(Case):
             os.kill(C.pid, signal.SIGCONT)
         until(lambda: "down" not in A.run("nodes").text, "the node is back")
         # This later will shows that the node has dealt with its closed connections.
-        later = unique("name")
-        watcher = self.subscriber(B.port, later)
-        self.connect(C.port, later, will=dict(name=later, payload="Offline", qos=1)).close()
+        try:
+            staying.publish(stays, "Online", 1, retain=True)
+        except (AssertionError, OSError):
+            # The other nodes have published its will, which ends a connection.
+            self.assertEqual(self.retained(B, stays), "Offline")
+            staying = self.device(C, stays)
+        watcher = self.subscriber(B.port, stays)
+        self.assertEqual(self.payloads(watcher, 1), ["Online"])
+        staying.close()
         self.assertEqual(self.payloads(watcher, 1), ["Offline"])
         self.assertEqual(self.retained(B, self.name), "Online")
 
@@ -102,6 +109,13 @@ class Clients(Case):
         client.send(client.publish_packet(self.name, "first", 1), client.publish_packet(self.name, "second"))
         client.expect(PUBACK)
         self.assertEqual(self.payloads(watcher, 2), ["first", "second"])
+
+    def test_all_predicates_of_a_subscription_apply(self) -> None:
+        client = self.connect(A.port, version=5)
+        client.subscribe(self.name, 1, user=[("boato-where", "a = 'x'"), ("boato-where", "b = 'x'")])
+        for names in ("b", "ab"):
+            client.publish(self.name, names, 1, user=[(name, "x") for name in names])
+        self.assertEqual(self.payloads(client, 1), ["ab"])
 
     def test_mqtt_3_1(self):
         old = self.connect(A.port, version=3, protocol="MQIsdp")

@@ -105,13 +105,30 @@ class Administration(Case):
         online.subscribe("will")
         self.assertEqual((online.connack.present, online.message().payload), (1, b"gone"))
 
+    def test_a_new_log_is_read_whole_after_an_event_from_a_fast_clock(self) -> None:
+        cluster = self.enterContext(Gateways("mqtt", size=1))
+        node, = cluster.nodes
+        device = self.connect(node, session_expiry=600)
+        device.subscribe("news", 1)
+        cluster.start("pub", "pub", "mqtt/kept", "old", "-k", "news", "--join", node.address, clock=120).wait()
+        device.message()
+        device.disconnect()
+        node.run("topic", "rm", "mqtt/kept").ok()
+
+        def published() -> bool:
+            client = self.connect(node)
+            client.send(client.publish_packet("news", "new", 1))
+            return bool(client.read().kind == PUBACK)
+        until(published, "the topic is created again")
+        self.assertEqual(self.connect(node, device.client, clean=False).message().payload, b"new")
+
     def test_sessions_of_each_stored_format_resume(self):
         """Each fixture is a session that subscribed to "news" with QoS 1 while mqtt/kept was empty."""
         cluster = Gateways("mqtt", size=1)
         self.addCleanup(cluster.close)
         node, = cluster.nodes
         self.connect(node, session_expiry=60).publish("news", "missed", 1)
-        for client in ("session-1", "session-2"):
+        for client in ("session-1", "session-2", "session-2.2"):
             with open(os.path.join(os.path.dirname(__file__), f"{client}.bin"), "rb") as file:
                 key, record = (struct.pack("!I", len(data)) + data for data in (b"c/" + client.encode(), file.read()))
             write = b"\1\0" + key + b"\1" + record + bytes(8)
@@ -155,6 +172,7 @@ class Limits(Case):
         self.assertEqual([(client.connack.properties.get("keep_alive"), client.ending()) for client in clients],
                          [(1, 0x8D), (None, 0x8D), (1, 0x8D)])
         self.assertEqual(old.ping(), [])
+        node.need(lambda: "mqtt.keep_alive_max has no effect" in node.err(), "a warning")
 
 
 class Logins(Case):

@@ -167,7 +167,7 @@ TEST(MqttReceipts, AClosedSessionKeepsItsPositionOnlyAfterAnUnknownOutcome) {
   EXPECT_EQ(record.published_upto, 10U);
 }
 
-TEST(MqttRecord, Format2Point1IsFormat2WithAPosition) {
+TEST(MqttRecord, LaterFormatsAppendAPositionAndAnEpoch) {
   const auto fixture = [](const std::string& name) {
     std::ostringstream content;
     content << std::ifstream{"tests/gateway/mqtt/" + name, std::ios::binary}.rdbuf();
@@ -179,6 +179,14 @@ TEST(MqttRecord, Format2Point1IsFormat2WithAPosition) {
   EXPECT_EQ(encode_record(record), fixture("session-2.1.bin"));
   record.published_upto.reset();
   EXPECT_EQ(encode_record(record), fixture("session-2.bin"));
+
+  record = decode_record(fixture("session-2.2.bin")).value_or(Record{});
+  EXPECT_EQ(record.epoch, 9U);
+  EXPECT_FALSE(record.published_upto);
+  EXPECT_EQ(encode_record(record), fixture("session-2.2.bin"));
+  record.published_upto = 7;
+  EXPECT_TRUE(encode_record(record).starts_with(fixture("session-2.1.bin")));
+  EXPECT_EQ(decode_record(encode_record(record)).value_or(Record{}).epoch, 9U);
 }
 
 TEST(MqttFence, ExcludesOnlyEarlierEventsOfTheSameRun) {

@@ -9,7 +9,6 @@ namespace {
 // Above the first size, further messages stay in mqtt/kept. Above the second, those that are not in it are
 // dropped.
 constexpr std::size_t waiting_bytes_full = std::size_t{1} << 20, waiting_bytes_max = std::size_t{4} << 20;
-constexpr std::size_t saved_bytes_max = std::size_t{128} << 10;  // of the messages that a record holds itself
 
 void settle_lease(std::shared_ptr<Lease>& lease) {
   if (const auto held = std::exchange(lease, nullptr)) held->ack(Lease::Done{});
@@ -203,6 +202,13 @@ void Outbox::forget_numbers() {
   for (Delivery& delivery : repeats_) delivery.number = 0;
   for (Delivery& delivery : queue_) delivery.number = 0;
   changed_ = true;
+}
+
+std::size_t Outbox::saved_bytes() const {
+  std::size_t size = 0;
+  for (const auto& [delivery, lease] : in_flight_)
+    if (!lease && delivery.number == 0 && delivery.message) size += delivery.message->size();
+  return size;
 }
 
 std::size_t Outbox::save(Record& record) const {

@@ -16,6 +16,8 @@ class Outbox {
  public:
   using NextRetained = std::function<MessagePtr(RetainedScan&)>;  // null at the end
 
+  static constexpr std::size_t saved_bytes_max = std::size_t{128} << 10;  // of the messages in a record
+
   // It takes over the record's deliveries and scans. It sends nothing until release().
   Outbox(Wire& wire, std::string_view client, NextRetained next_retained, Counts& counts, std::size_t window,
          Record& record);
@@ -55,6 +57,8 @@ class Outbox {
   [[nodiscard]] bool has_room() const {
     return queue_.empty() && repeats_.empty() && scans_.empty() && can_send(1);
   }
+  // The size of the unacknowledged messages that a record would hold itself.
+  [[nodiscard]] std::size_t saved_bytes() const;
   // Whether save() has something new since the last call.
   [[nodiscard]] bool take_changed() { return std::exchange(changed_, false); }
   // It lowers Record::next_number to the first unsent event. It returns how many messages did not fit.

@@ -56,7 +56,13 @@ void Router::on_item(const FilterTree& tree, const Item& item) {
 
 void Router::route(const MessagePtr& message) {
   if (message->after <= kept_.handled()) return route(*tree_, message, 0);
-  kept_.when_handled(message->after, [this, message] { route(*tree_, message, 0); });
+  constexpr std::size_t delayed_bytes_max = std::size_t{64} << 20;
+  if (delayed_bytes_ >= delayed_bytes_max) return void(++context_.counts.drops["gap"]);
+  delayed_bytes_ += message->size();
+  kept_.when_handled(message->after, [this, message](const Result<void>& handled) {
+    delayed_bytes_ -= message->size();
+    handled ? route(*tree_, message, 0) : route(message);
+  });
 }
 
 void Router::route(const FilterTree& tree, const MessagePtr& message, std::uint64_t number) {

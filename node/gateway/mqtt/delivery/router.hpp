@@ -53,6 +53,7 @@ class Router {
   std::shared_ptr<FilterTree> tree_ = std::make_shared<FilterTree>();
   std::map<std::string, std::weak_ptr<FilterTree>> selections_;
   std::vector<const Route*> found_;
+  std::size_t delayed_bytes_ = 0;  // of the messages that wait for mqtt/kept
 };
 
 }  // namespace boato::gateway::mqtt

@@ -13,6 +13,14 @@ namespace {
 
 std::string share_key(const std::string& filter) { return "g/" + filter; }
 
+// No filter has a control character.
+std::string claim_prefix(const std::string& filter) { return "q/" + filter + '\t'; }
+std::string claim_key(const std::string& filter, const Lease& lease) {
+  const EventId id = lease.event().id();
+  return claim_prefix(filter) + to_text(id.publisher) + ' ' + std::to_string(id.incarnation) + ' ' +
+         std::to_string(id.seq);
+}
+
 Async<Result<Queue>> open_share_queue(AsyncPeer& peer, std::string name, bool is_new, QueueOptions options) {
   Result<Queue> queue{Errc::no_such};
   if (!is_new) queue = co_await peer.queue(name, std::nullopt);
@@ -32,7 +40,7 @@ std::string random_digits() {
 }
 
 ShareQueues::ShareQueues(Context& context, Table& table, RecordStore& records)
-    : context_{context}, table_{table} {
+    : context_{context}, table_{table}, records_{records} {
   records.watch([this](const std::string& client, const Record* record) { on_record(client, record); });
   sweeps_ = context_.loop.every(std::chrono::seconds{10}, [this] {
     table_.each("g/", [this](const std::string& key, const TableEntry&) { remove_if_unused(key.substr(2)); });
@@ -42,6 +50,22 @@ ShareQueues::ShareQueues(Context& context, Table& table, RecordStore& records)
 bool ShareQueues::is_current(const std::string& filter, std::string_view queue) const {
   const TableEntry* entry = table_.find(share_key(filter));
   return entry != nullptr && entry->value == queue;
+}
+
+// After a second try, a suspended gateway may still hold the message. That claim stays as long as the queue.
+void ShareQueues::claim(const std::string& filter, const std::shared_ptr<Lease>& lease,
+                        const std::string& client) {
+  const std::string key = claim_key(filter, *lease);
+  records_.add_claim(client, key, [this, key, lease] {
+    lease->ack(
+        context_.loop.here([this, key, is_first = lease->tries() == 1](const Result<void>& acknowledged) {
+          if (acknowledged && is_first) table_.write({{key}});
+        }));
+  });
+}
+
+bool ShareQueues::is_claimed(const std::string& filter, const Lease& lease) const {
+  return table_.find(claim_key(filter, lease)) != nullptr;
 }
 
 // It writes the entry even if it exists. A removal that has not seen the new session then fails its
@@ -95,8 +119,11 @@ void ShareQueues::remove_if_unused(const std::string& filter) {
   const TableEntry* entry = table_.find(share_key(filter));
   if (entry == nullptr || sessions_.contains(filter)) return;
   table_.write({{share_key(filter), std::nullopt, entry->version}},
-               [this, name = entry->value](const Result<std::uint64_t>& erased) {
-                 if (erased) remove_queue(name);
+               [this, filter, name = entry->value](const Result<std::uint64_t>& erased) {
+                 if (!erased) return;
+                 remove_queue(name);
+                 table_.each(claim_prefix(filter),
+                             [this](const std::string& key, const TableEntry&) { table_.write({{key}}); });
                });
 }
 

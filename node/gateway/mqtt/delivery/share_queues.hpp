@@ -18,6 +18,10 @@ class ShareQueues {
   // Finds or creates the queue. The table must have a session with the filter.
   void open(const std::string& filter, const std::function<void(const Result<Queue>&)>& done);
   [[nodiscard]] bool is_current(const std::string& filter, std::string_view queue) const;
+  // The client's next save creates the entry "q/FILTER EVENT", and then acknowledges the lease. A gateway
+  // that gets the message again finds that entry.
+  void claim(const std::string& filter, const std::shared_ptr<Lease>& lease, const std::string& client);
+  [[nodiscard]] bool is_claimed(const std::string& filter, const Lease& lease) const;
 
  private:
   void create(const std::string& filter, const std::string& name, bool is_new,
@@ -28,6 +32,7 @@ class ShareQueues {
 
   Context& context_;
   Table& table_;
+  RecordStore& records_;
   std::map<std::string, std::vector<std::string>>
       filters_;                                  // the shared filters of each session that has any
   std::map<std::string, std::size_t> sessions_;  // by filter

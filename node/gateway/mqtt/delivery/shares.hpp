@@ -24,6 +24,7 @@ class Shares {
   void distribute(const std::string& filter);
   // Opens again the queues that failed or were replaced. A group without progress gives its messages back.
   void on_second();
+  [[nodiscard]] ShareQueues& queues() { return queues_; }
 
  private:
   struct Group {

@@ -145,10 +145,24 @@ void Subscriber::enqueue(const MessagePtr& message, std::uint64_t number,
 
 bool Subscriber::offer_leased(const MessagePtr& message, const Route& route,
                               const std::shared_ptr<Lease>& lease) {
+  if (message->qos == 2 && broker_.shares.queues().is_claimed(route.filter.text, *lease)) {
+    lease->ack(Lease::Done{});
+    return true;
+  }
   if (!outbox_.has_room() || !wire_->client().user().may_read(message->name)) return false;
   Delivery delivery{message};
   add_match(delivery, route.filter);
-  outbox_.add_leased(std::move(delivery), lease);
+  // The session's record takes a message with QoS 2 over from the queue, so that no other member gets it.
+  const bool is_claimed = delivery.qos == 2 && message->size() <= Outbox::saved_bytes_max;
+  if (is_claimed) {
+    if (outbox_.saved_bytes() + message->size() > Outbox::saved_bytes_max) return false;
+    broker_.shares.queues().claim(route.filter.text, lease, client_);
+    wire_->await_claim();
+  } else if (delivery.qos == 2) {
+    broker_.warn_once(
+        "a shared message with QoS 2 above 128 KiB can reach a second member after a node fails");
+  }
+  outbox_.add_leased(std::move(delivery), is_claimed ? nullptr : lease);
   return true;
 }
 

@@ -105,7 +105,7 @@ void Wire::write(std::string_view data) {
 
 bool Wire::congested() const { return held_bytes_ >= held_bytes_max || client_->congested(); }
 
-void Wire::await_save() {
+void Wire::await_claim() {
   if (!saver_ || std::exchange(save_is_due_, true)) return;
   held_.emplace_back();
   saver_();

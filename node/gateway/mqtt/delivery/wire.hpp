@@ -31,8 +31,15 @@ class Wire {
 
   // With QoS 2, a persistent session must be saved before its client learns of a step. await_save() holds
   // back all later packets. It calls the saver, which must save the session later and then call on_saved().
-  void set_saver(std::function<void()> saver) { saver_ = std::move(saver); }
-  void await_save();
+  void set_saver(std::function<void()> saver, bool is_persistent = true) {
+    saver_ = std::move(saver);
+    is_persistent_ = is_persistent;
+  }
+  void await_save() {
+    if (is_persistent_) await_claim();
+  }
+  // The same for any session, before it is sent a shared message with QoS 2.
+  void await_claim();
   // The save has begun, so it does not cover later steps.
   void on_saving() { save_is_due_ = false; }
   void on_saved();
@@ -55,7 +62,7 @@ class Wire {
   std::function<void()> saver_;
   std::deque<std::string> held_;  // the output that waits for each save
   std::size_t held_bytes_ = 0;
-  bool save_is_due_ = false;
+  bool save_is_due_ = false, is_persistent_ = false;
 };
 
 }  // namespace boato::gateway::mqtt

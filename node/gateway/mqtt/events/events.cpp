@@ -90,7 +90,8 @@ std::string properties_of(const Event& event) {
 }  // namespace
 
 Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel level,
-                              std::function<void(const Result<Receipt>&)> on_receipt) {
+                              std::function<void(const Result<Receipt>&)> on_receipt,
+                              ProducerSequence producer) {
   AttributeList list;
   if (!message.client.empty() || is_gateway_topic(topic.name()))
     list.add("mqtt.client", std::string_view{message.client});
@@ -104,6 +105,7 @@ Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel
   if (topic.name() == kept_topic) {
     add_count("mqtt.follows", message.follows);
     add_count("mqtt.id", message.packet_id);
+    add_count("mqtt.will", message.will_of);
     if (message.stores) list.add("mqtt.store", true);
   }
   Properties properties;
@@ -119,6 +121,7 @@ Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel
   if (message.expiry && topic.name() != kept_topic) options.ttl = message.expires_at() - message.time;
   options.receipt = on_receipt ? level : ReceiptLevel::accepted;
   options.on_receipt = std::move(on_receipt);
+  options.producer = std::move(producer);
   std::string type, wrapped;
   if (!fits || options.key.size() < message.name.size()) {
     std::string metadata;
@@ -161,6 +164,8 @@ MessagePtr message_of(const Event& event) {
     message->after = count_in(event, "mqtt.after");
   } else if (event.topic() == kept_topic) {
     message->packet_id = static_cast<std::uint16_t>(count_in(event, "mqtt.id"));
+    message->will_of = count_in(event, "mqtt.will");
+    message->gateway = event.id().publisher;
     message->stores = attribute_as<bool>(event, "mqtt.store").value_or(false);
   }
   return message;

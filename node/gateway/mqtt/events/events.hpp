@@ -17,7 +17,8 @@ constexpr std::string_view live_topic = "mqtt/live", kept_topic = "mqtt/kept";
 // It does not wait. `level` applies if there is a callback. Errors: those of
 // Topic::try_publish.
 [[nodiscard]] Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel level,
-                                            std::function<void(const Result<Receipt>&)> on_receipt);
+                                            std::function<void(const Result<Receipt>&)> on_receipt,
+                                            ProducerSequence producer = {});
 
 // 0 if the event has no such attribute with a positive integer.
 [[nodiscard]] std::uint64_t count_in(const Event& event, std::string_view name);

@@ -4,13 +4,26 @@
 #include <boato/device.hpp>
 
 #include "node/gateway/mqtt/events/events.hpp"
+#include "node/gateway/mqtt/kept/log_cut.hpp"
 
 namespace boato::gateway::mqtt {
+namespace {
 
-Async<Result<KeptLog::Opened>> KeptLog::open_topic(AsyncPeer& peer, Contract contract) {
+constexpr auto kept_check_interval = std::chrono::milliseconds{100};
+constexpr std::size_t kept_read_bytes = std::size_t{256} << 10, kept_held_max = 65536;
+
+}  // namespace
+
+Async<Result<KeptLog::Opened>> KeptLog::open_topic(Contract contract) {
+  AsyncPeer& peer = context_.calls;
   const std::string name{kept_topic};
-  auto topic = co_await peer.find_or_declare(name, std::move(contract));
+  auto topic = co_await peer.find_or_declare(name, contract);
   if (!topic) co_return topic.error();
+  if (topic->contract().retain_for != contract.retain_for ||
+      topic->contract().retain_bytes != contract.retain_bytes)
+    context_.log("warn", "mqtt.setting",
+                 "mqtt.retain_for and mqtt.retain_bytes have no effect, because mqtt/kept exists with "
+                 "another retention");
   auto subscription = co_await subscribe_ready(peer, name, "");
   if (!subscription) co_return subscription.error();
   const auto bounds = co_await peer.bounds(*topic, std::nullopt, std::chrono::seconds{3});
@@ -22,6 +35,8 @@ Async<Result<KeptLog::Opened>> KeptLog::open_topic(AsyncPeer& peer, Contract con
     if (!page->events.empty() && page->events.front().number() == bounds->last)
       opened.last.time = page->events.front().time();
   }
+  const auto noted = co_await note_log_cut(peer, table_, *topic, bounds->last);
+  if (!noted) co_return noted.error();
   co_return std::move(opened);
 }
 
@@ -35,7 +50,7 @@ void KeptLog::open(Done done) {
                           .durability = settings.durability(),
                           .retain_for = settings.duration("mqtt.retain_for"),
                           .retain_bytes = settings.number("mqtt.retain_bytes")};
-  context_.loop.spawn(open_topic(context_.calls, contract), [this](Result<Opened> opened) {
+  context_.loop.spawn(open_topic(contract), [this](Result<Opened> opened) {
     opening_ = false;
     if (opened) {
       topic_ = std::move(opened->topic);
@@ -52,64 +67,104 @@ void KeptLog::open(Done done) {
 }
 
 void KeptLog::find_change(const Landmark& landmark, std::function<void(Result<std::uint64_t>)> done) {
-  read(landmark.number, [this, topic = topic_, landmark,
-                         done = std::move(done)](const Result<KeptPagePtr>& page) {
+  read(landmark.number, [this, landmark, done = std::move(done)](const Result<KeptPagePtr>& page) {
     if (!page) return done(page.error());
     // An event that has expired proves nothing. The session then counts a gap when it reads.
     const auto& entries = (*page)->entries;
     const auto at = std::ranges::find(entries, landmark.number, &KeptPage::Entry::number);
     const bool replaced = at != entries.end() && landmark.time != WallTime{} && landmark.time != at->time;
     if ((*page)->covers(landmark.number) && !replaced) return done(std::uint64_t{0});
-    constexpr auto clock_skew_max = std::chrono::minutes{1};
-    context_.loop.spawn(context_.calls.bounds(topic, std::max(landmark.time - clock_skew_max, WallTime{})),
-                        [done](const Result<LogBounds>& bounds) {
-                          done(bounds ? Result<std::uint64_t>{bounds->at_time} : bounds.error());
-                        });
+    done(first_after_cut(table_, landmark.number));
   });
 }
 
-void KeptLog::when_handled(std::uint64_t number, Loop::Task task) {
-  if (!feed_ || number <= handled_) return task();
-  waiters_.emplace(number,
-                   Waiter{std::move(task), std::chrono::steady_clock::now() + std::chrono::seconds{2}});
+void KeptLog::when_handled(std::uint64_t number, Done done) {
+  if (!feed_ || number <= handled_) return done({});
+  waiters_.emplace(number, std::move(done));
   check_soon();
 }
 
 void KeptLog::release_waiters() {
-  while (!waiters_.empty() && waiters_.begin()->first <= handled_)
-    waiters_.extract(waiters_.begin()).mapped().task();
+  while (!waiters_.empty() && (!feed_ || waiters_.begin()->first <= handled_))
+    waiters_.extract(waiters_.begin()).mapped()({});
 }
 
-// When one waiter's time is over, those for lower numbers go first, so that their order holds.
+void KeptLog::catch_up(Done done) {
+  if (!feed_ || is_offline(context_.peer)) return done(Error{Errc::no_quorum, "mqtt/kept cannot be read"});
+  barriers_.push_back(std::move(done));
+  if (!finding_end_) begin_barrier();
+}
+
+void KeptLog::begin_barrier() {
+  finding_end_ = true;
+  context_.loop.spawn(find_end(),
+                      [this, waiting = std::exchange(barriers_, {})](const Result<std::uint64_t>& last) {
+                        for (const Done& done : waiting)
+                          last ? when_handled(*last, done) : done(last.error());
+                        finding_end_ = false;
+                        if (!barriers_.empty()) begin_barrier();
+                      });
+}
+
+Async<Result<std::uint64_t>> KeptLog::find_end() {
+  for (std::uint64_t next = 1;;) {
+    const auto page = co_await context_.calls.read(topic_, std::max(next, latest() + 1), kept_read_bytes);
+    if (!page) co_return page.error();
+    next = page->next;
+    if (page->end) co_return next - 1;
+  }
+}
+
+// The subscription is late, or the numbers are those of a former log.
+Async<> KeptLog::fetch_awaited() {
+  const std::uint64_t awaited = waiters_.empty() ? 0 : waiters_.rbegin()->first;
+  const std::shared_ptr<KeptPages> log = pages_;
+  const auto page = co_await context_.calls.read(topic_, handled_ + 1, kept_read_bytes);
+  fetching_ = false;
+  if (!feed_ || log != pages_ || !held_.empty()) co_return;
+  if (page)
+    for (const Event& event : page->events)
+      if (event.number() > handled_) on_item(event);
+  if (page && (!page->end || !held_.empty())) co_return;
+  std::vector<Done> ended;
+  while (!waiters_.empty() && (!page || waiters_.begin()->first <= awaited))
+    ended.push_back(std::move(waiters_.extract(waiters_.begin()).mapped()));
+  for (const Done& done : ended) done(page ? Result<void>{} : page.error());
+}
+
+// Waiting is counted in checks, so the time in which this process was suspended does not count.
 void KeptLog::check_soon() {
   if (check_ || (held_.empty() && waiters_.empty())) return;
-  check_ = context_.loop.after(std::chrono::milliseconds{100}, [this] {
+  check_ = context_.loop.after(kept_check_interval, [this] {
+    constexpr int checks_before_fetch = 10;
     check_.reset();
+    checks_ = held_.empty() ? 0 : checks_ + 1;
     resume();
-    const auto now = std::chrono::steady_clock::now();
-    std::uint64_t overdue = 0;
-    for (const auto& [number, waiter] : waiters_)
-      if (waiter.until <= now) overdue = number;
-    while (!waiters_.empty() && waiters_.begin()->first <= overdue)
-      waiters_.extract(waiters_.begin()).mapped().task();
+    if (held_.empty() && !waiters_.empty() && !fetching_ &&
+        ++checks_without_progress_ >= checks_before_fetch) {
+      checks_without_progress_ = 0;
+      fetching_ = true;
+      context_.loop.spawn(fetch_awaited());
+    }
     check_soon();
   });
 }
 
-bool KeptLog::must_wait(const Item& item) const {
+bool KeptLog::must_wait(const Item& item, Duration waited) const {
   const auto* event = std::get_if<Event>(&item);
-  return event != nullptr && must_wait_(*event);
+  return event != nullptr && event->number() > handled_ &&
+         must_wait_(*event, held_.size() < kept_held_max ? waited : Duration::max());
 }
 
 void KeptLog::on_item(const Item& item) {
-  if (held_.empty() && !must_wait(item)) return handle(item);
-  held_.push_back({item, std::chrono::steady_clock::now() + std::chrono::seconds{1}});
+  if (held_.empty() && !must_wait(item, {})) return handle(item);
+  held_.push_back({item, checks_});
   check_soon();
 }
 
 void KeptLog::resume() {
   while (!held_.empty() &&
-         (!must_wait(held_.front().item) || held_.front().until <= std::chrono::steady_clock::now())) {
+         !must_wait(held_.front().item, (checks_ - held_.front().checks) * kept_check_interval)) {
     const Item item = std::move(held_.front().item);
     held_.pop_front();
     handle(item);
@@ -127,6 +182,7 @@ void KeptLog::handle(const Item& item) {
       handled_ = committed_ = 0;
       landmark_ = {};
       handler_(item);
+      release_waiters();
     });
   }
   const auto* event = std::get_if<Event>(&item);
@@ -140,6 +196,7 @@ void KeptLog::handle(const Item& item) {
     handler_(item);
   }
   handled_ = last;
+  if (waiters_.empty() || waiters_.begin()->first <= last) checks_without_progress_ = 0;
   release_waiters();
 }
 

@@ -14,11 +14,12 @@ namespace boato::gateway::mqtt {
 class KeptLog {
  public:
   using Done = std::function<void(const Result<void>&)>;
+  // Whether the event must wait longer for another one. It has waited for the given time.
+  using MustWait = std::function<bool(const Event&, Duration)>;
 
   // The handler gets all events and gaps after the topic was opened. It gets a Status only if the topic was
-  // removed. An event waits for up to a second while `must_wait` is true of it.
-  KeptLog(Context& context, const Table& table, std::function<void(const Item&)> handler,
-          std::function<bool(const Event&)> must_wait)
+  // removed.
+  KeptLog(Context& context, Table& table, std::function<void(const Item&)> handler, MustWait must_wait)
       : context_{context}, table_{table}, handler_{std::move(handler)}, must_wait_{std::move(must_wait)} {}
 
   // `done` may run at once, and may be empty.
@@ -28,8 +29,12 @@ class KeptLog {
   void on_committed(std::uint64_t number) { committed_ = std::max(committed_, number); }
   // Calls the handler for the events that need not wait any longer.
   void resume();
-  // The task runs, possibly at once, when this number is handled, or after two seconds.
-  void when_handled(std::uint64_t number, Loop::Task task);
+  // `done` runs, possibly at once, when this number is handled, or is known not to be in the log. It gets an
+  // error if the number is late and the log cannot be read.
+  void when_handled(std::uint64_t number, Done done);
+  // A read barrier: afterwards, every event that was committed before the call is handled. Calls share one
+  // read.
+  void catch_up(Done done);
   // For these two, it must be open.
   void read(std::uint64_t number, KeptPages::Done done) { pages_->read(number, std::move(done)); }
   // The result is 0 if the log is still that of the landmark. Otherwise it is the first number that may now
@@ -48,33 +53,34 @@ class KeptLog {
     Subscription subscription;
     Landmark last;
   };
-  static Async<Result<Opened>> open_topic(AsyncPeer& peer, Contract contract);
+  Async<Result<std::uint64_t>> find_end();
+  Async<> fetch_awaited();
+  void begin_barrier();
+  Async<Result<Opened>> open_topic(Contract contract);
   struct Held {
     Item item;
-    std::chrono::steady_clock::time_point until;
+    int checks = 0;  // the value of checks_ when it came
   };
-  struct Waiter {
-    Loop::Task task;
-    std::chrono::steady_clock::time_point until;
-  };
-  [[nodiscard]] bool must_wait(const Item& item) const;
+  [[nodiscard]] bool must_wait(const Item& item, Duration waited) const;
   void on_item(const Item& item);
   void handle(const Item& item);
   void release_waiters();
   void check_soon();
 
   Context& context_;
-  const Table& table_;
+  Table& table_;
   std::function<void(const Item&)> handler_;
-  std::function<bool(const Event&)> must_wait_;
+  MustWait must_wait_;
   std::deque<Held> held_;
-  std::multimap<std::uint64_t, Waiter> waiters_;
+  std::multimap<std::uint64_t, Done> waiters_;
+  std::vector<Done> barriers_;  // they wait for the next read
+  int checks_ = 0, checks_without_progress_ = 0;
   Loop::Handle check_;
   Topic topic_;
   std::unique_ptr<Feed> feed_;
   std::shared_ptr<KeptPages> pages_;
   std::vector<Done> waiting_;
-  bool opening_ = false;
+  bool opening_ = false, finding_end_ = false, fetching_ = false;
   std::uint64_t handled_ = 0, committed_ = 0;
   Landmark landmark_;
 };

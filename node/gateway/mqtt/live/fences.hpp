@@ -15,6 +15,8 @@ struct Fence {
   std::map<PeerId, EventId> last;
 
   [[nodiscard]] bool excludes(const EventId& event) const;
+  // Moves the fence behind the event, unless it is there.
+  void extend(const EventId& event);
 };
 
 class Fences {
@@ -24,18 +26,25 @@ class Fences {
   // It is valid for every subscription that begins from now on.
   [[nodiscard]] const std::shared_ptr<const Fence>& newest() const { return newest_; }
   // `done` runs, possibly at once, when newest() excludes what was published before the call. A gateway that
-  // does not answer within half a second is not waited for until it answers again.
+  // is silent for half a second is not waited for. The others then say which of its events they have
+  // received. No client of theirs has had a later one, so those are still in transit.
   void renew(Loop::Task done);
   void on_published(const EventId& event) { own_ = event; }
+  // False: this node has had the event. An old and a new subscription overlap for a moment.
+  [[nodiscard]] bool on_received(const EventId& event);
+  [[nodiscard]] const Fence& received() const { return received_; }
+  [[nodiscard]] bool is_present(const PeerId& gateway) const;
 
  private:
   void ask();
+  void answer(const Event& note, const Value& question);
   void on_note(const Event& note);
   void finish_if_answered();
 
   Context& context_;
   Presence& presence_;
   EventId own_;
+  Fence received_;
   std::shared_ptr<const Fence> newest_ = std::make_shared<Fence>();
   std::uint64_t questions_ = 0;
   std::string question_;  // the open one

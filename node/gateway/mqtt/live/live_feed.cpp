@@ -61,6 +61,7 @@ void LiveFeed::subscribe() {
 // The first `asked` callers had waited for this subscription. The others may need another one.
 void LiveFeed::answer(std::size_t asked, const Result<void>& outcome) {
   subscribing_ = false;
+  for (const auto& [gateway, last] : fences_.newest()->last) unowed_.extend(last);
   std::vector<Done> waiting = std::exchange(waiting_, {});
   for (std::size_t index = 0; index < waiting.size(); ++index) {
     if (index < asked)
@@ -70,13 +71,24 @@ void LiveFeed::answer(std::size_t asked, const Result<void>& outcome) {
   }
 }
 
-bool LiveFeed::awaits(const EventId& event, std::string_view key) const {
-  if (event.publisher == context_.peer.id() || !any_covers(summary_, {std::string{key}, true})) return false;
-  const auto has = [&](const std::map<PeerId, EventId>& last) {
-    const auto at = last.find(event.publisher);
-    return at != last.end() && at->second.seq >= event.seq;
+bool LiveFeed::holds_back(const Event& kept, Duration waited) {
+  const EventId earlier{kept.id().publisher, kept.id().incarnation, count_in(kept, "mqtt.follows")};
+  if (earlier.seq == 0 || earlier.publisher == context_.peer.id()) return false;
+  const std::string key{kept.key()};
+  const auto has = [&](const Fence& fence) {
+    const auto at = fence.last.find(earlier.publisher);
+    return fence.excludes(earlier) ||
+           (at != fence.last.end() && at->second.incarnation > earlier.incarnation);
   };
-  return !has(newest_) && !has(fences_.newest()->last);
+  if (!any_covers(summary_, {key, true}) || has(fences_.received())) return false;
+  if (has(unowed_)) return false;
+  // All later events of mqtt/kept wait too.
+  if (waited < std::chrono::seconds{fences_.is_present(earlier.publisher) ? 10 : 2}) return true;
+  ++context_.counts.drops["overtaken"];
+  constexpr std::size_t overtaken_max = 65536;
+  if (overtaken_.size() == overtaken_max) overtaken_.clear();
+  overtaken_[key].extend(earlier);
+  return false;
 }
 
 void LiveFeed::on_subscribed(Result<Subscription> subscription, std::vector<KeyTerm> summary) {
@@ -95,13 +107,13 @@ void LiveFeed::on_subscribed(Result<Subscription> subscription, std::vector<KeyT
 
 void LiveFeed::on_item(const Item& item) {
   if (const auto* event = std::get_if<Event>(&item)) {
-    constexpr std::size_t publishers_max = 65536;
-    if (newest_.size() > publishers_max) newest_.clear();
-    const EventId id = event->id();
-    EventId& newest = newest_[id.publisher];
-    if (id.incarnation == newest.incarnation && id.seq <= newest.seq) return;
-    newest = id;
+    if (!fences_.on_received(event->id())) return;
+    const auto overtaken = overtaken_.find(event->key());
+    if (overtaken != overtaken_.end() && overtaken->second.excludes(event->id())) return;
   }
+  if (const auto* gap = std::get_if<Gap>(&item);
+      gap != nullptr && gap->stream && fences_.is_present(gap->stream->publisher))
+    unowed_.extend({gap->stream->publisher, gap->stream->incarnation, gap->last});
   handler_(item);
 }
 

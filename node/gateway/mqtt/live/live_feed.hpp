@@ -20,8 +20,9 @@ class LiveFeed {
   [[nodiscard]] std::shared_ptr<void> want(std::string_view filter);
   // `done` runs, possibly at once, when no event is missed for the filters that are wanted now.
   void when_ready(Done done);
-  // This event with this key is wanted here, and has not arrived yet.
-  [[nodiscard]] bool awaits(const EventId& event, std::string_view key) const;
+  // Whether this event of mqtt/kept must wait longer for an earlier message of its name. If the wait is given
+  // up, that message counts as lost, and is not delivered later.
+  [[nodiscard]] bool holds_back(const Event& kept, Duration waited);
 
  private:
   void subscribe();
@@ -37,8 +38,8 @@ class LiveFeed {
   bool too_narrow_ = false, too_wide_ = false, subscribing_ = false;
   std::vector<Done> waiting_;
   std::unique_ptr<Feed> feed_;
-  // The newest event of each publisher. An old and a new subscription overlap for a moment.
-  std::map<PeerId, EventId> newest_;
+  Fence unowed_;  // these events precede the subscription, or were reported as gaps
+  std::map<std::string, Fence, std::less<>> overtaken_;  // by key
   Loop::Handle narrowing_;
 };
 

@@ -13,10 +13,11 @@ constexpr std::size_t open_topics_max = 1024, last_live_slots = 16384;
 
 }  // namespace
 
-Outlets::Outlets(Context& context, Topic live, KeptLog& kept, Fences& fences)
+Outlets::Outlets(Context& context, Topic live, KeptLog& kept, Fences& fences, Epochs& epochs)
     : context_{context},
       kept_{kept},
       fences_{fences},
+      epochs_{epochs},
       patterns_{context.settings.list("mqtt.native")},
       native_patterns_{patterns_.size()},
       last_live_(last_live_slots) {
@@ -31,12 +32,19 @@ const std::string* Outlets::pattern_of(std::string_view name) const {
   return nullptr;
 }
 
+bool Outlets::may_be_native(std::string_view filter) const {
+  return std::ranges::any_of(patterns_, [this, own = literal_prefix(filter)](const std::string& pattern) {
+    const std::string_view other = literal_prefix(pattern);
+    return is_native(&pattern) && (own.starts_with(other) || other.starts_with(own));
+  });
+}
+
 Outlets::Way Outlets::way_of(const Message& message) const {
   // An offline node cannot use mqtt/kept, so a message under mqtt.topics becomes a native event.
   if (const std::string* pattern = pattern_of(message.name);
       is_native(pattern) || (pattern != nullptr && message.qos > 0 && is_offline(context_.peer)))
     return Way::native;
-  return message.qos == 0 && !message.retain ? Way::live : Way::kept;
+  return message.qos == 0 && !message.retain && message.will_of == 0 ? Way::live : Way::kept;
 }
 
 Result<void> Outlets::publish(Message& message, Way way,
@@ -83,7 +91,7 @@ Result<EventId> Outlets::publish_in(std::string_view name, const Message& messag
   if (on_receipt && is_cut_off && !uses_outbox) return Error{Errc::no_quorum, "this node is offline"};
   Result<EventId> published =
       publish_event(**topic, message, uses_outbox ? ReceiptLevel::accepted : ReceiptLevel::by_contract,
-                    std::move(on_receipt));
+                    std::move(on_receipt), name == kept_topic ? epochs_.next_sequence() : ProducerSequence{});
   // The topic was removed. The next message opens it again.
   if (!published && (published.error().code == Errc::closed || published.error().code == Errc::no_such))
     topics_.erase(std::string{name});

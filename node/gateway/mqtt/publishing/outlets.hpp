@@ -4,7 +4,7 @@
 
 #include <boato/device.hpp>
 
-#include "node/gateway/mqtt/kept/kept_log.hpp"
+#include "node/gateway/mqtt/kept/epochs.hpp"
 #include "node/gateway/mqtt/live/fences.hpp"
 #include "node/gateway/mqtt/state/message.hpp"
 
@@ -14,7 +14,7 @@ class Outlets {
  public:
   enum class Way : std::uint8_t { live, kept, native };
 
-  Outlets(Context& context, Topic live, KeptLog& kept, Fences& fences);
+  Outlets(Context& context, Topic live, KeptLog& kept, Fences& fences, Epochs& epochs);
 
   [[nodiscard]] Way way_of(const Message& message) const;
   // The patterns of mqtt.native, and then those of mqtt.topics.
@@ -24,6 +24,8 @@ class Outlets {
   [[nodiscard]] bool is_native(const std::string* pattern) const {
     return pattern != nullptr && pattern < patterns_.data() + native_patterns_;
   }
+  // The filter begins as a pattern of mqtt.native does.
+  [[nodiscard]] bool may_be_native(std::string_view filter) const;
 
   // It notes in the message which earlier ones it follows. `on_receipt` runs on another thread. Errors: those
   // of publish_event(); would_block also while the topic opens.
@@ -51,6 +53,7 @@ class Outlets {
   const DeviceState device_ = device_state(context_.peer);  // at the start
   KeptLog& kept_;
   Fences& fences_;
+  Epochs& epochs_;
   std::vector<std::string> patterns_;
   const std::size_t native_patterns_;
   // The last event in mqtt/live of each recent name. Names with the same slot displace each other.

@@ -31,6 +31,8 @@ void Publisher::publish(std::shared_ptr<Message> message, std::uint16_t id, std:
   item.way = broker_.outlets.way_of(*item.message);
   item.repeat = item.message->qos == 2 && id != 0 && !receipts_.begin(id);
   if (item.message->qos == 2 && receipts_.is_tracked()) item.message->packet_id = id;
+  if (item.message->qos == 2 && item.way == Outlets::Way::native)
+    broker_.warn_once("a message with QoS 2 in a native topic can be repeated after a node fails");
   if (item.repeat) item.fault = {};
   if (item.fault || item.repeat)
     item.stage = Stage::done;
@@ -39,9 +41,10 @@ void Publisher::publish(std::shared_ptr<Message> message, std::uint16_t id, std:
   advance();
 }
 
-void Publisher::publish_will(const Message& will) {
+void Publisher::publish_will(const Message& will, std::uint64_t stamp) {
   auto message = std::make_shared<Message>(will);
   message->time = wall_now();
+  message->will_of = stamp;
   publish(std::move(message), 0, nullptr);
 }
 
@@ -82,9 +85,41 @@ bool Publisher::awaits_earlier(const Pending& item) {
   return false;
 }
 
+void Publisher::on_admission(const Result<std::uint32_t>& epoch) {
+  const auto self = shared_from_this();
+  admitting_ = false;
+  if (epoch) {
+    epoch_ = *epoch;
+  } else if (epoch.error().code == Errc::fenced) {
+    refusal_ = epoch.error();
+  } else {
+    refusal_ = Errc::no_quorum;
+    if (epoch_ != broker_.epochs.current()) epoch_ = 0;
+  }
+  advance();
+  refusal_.reset();
+}
+
+// Messages outside mqtt/kept need no quorum, so they wait for an admission only after a fence.
+bool Publisher::check_admission(Pending& item) {
+  const std::uint32_t current = broker_.epochs.current();
+  if (unanswered_ > 0 && sent_epoch_ != current) return false;
+  if (epoch_ == current || (epoch_ == 0 && item.way != Outlets::Way::kept)) return true;
+  if (refusal_ || !admit_) {
+    on_failure(item, refusal_.value_or(Errc::fenced));
+    return true;
+  }
+  if (!std::exchange(admitting_, true)) broker_.context.loop.defer(admit_);
+  return false;
+}
+
+// The copy follows the commit, so a message that is fenced or repeated has none.
+bool Publisher::copy(const Pending& item) {
+  return item.way == Outlets::Way::native || item.repeat || (item.fault && item.number == 0) ||
+         broker_.outlets.copy(*item.message);
+}
+
 bool Publisher::send(Pending& item, std::uint64_t serial) {
-  item.copied = item.copied || item.way == Outlets::Way::native || broker_.outlets.copy(*item.message);
-  if (!item.copied) return false;
   std::function<void(const Result<Receipt>&)> on_receipt;
   const bool awaits_receipt = item.way == Outlets::Way::kept || item.message->qos > 0;
   if (awaits_receipt)
@@ -96,6 +131,10 @@ bool Publisher::send(Pending& item, std::uint64_t serial) {
   if (!published && published.error().code == Errc::would_block) return false;
   item.stage = published && awaits_receipt ? Stage::published : Stage::done;
   if (!published) on_failure(item, published.error());
+  if (published && item.way == Outlets::Way::kept) {
+    sent_epoch_ = epoch_;
+    ++unanswered_;
+  }
   if (published && item.way == Outlets::Way::live) broker_.router.route(item.message);
   return true;
 }
@@ -103,9 +142,10 @@ bool Publisher::send(Pending& item, std::uint64_t serial) {
 // Without a quorum, a retained message with QoS 0 still reaches the connected clients.
 void Publisher::on_failure(Pending& item, const Error& error) {
   item.stage = Stage::done;
-  if (item.way == Outlets::Way::kept && item.message->qos == 0 && error.code == Errc::no_quorum &&
-      broker_.outlets.publish(*item.message, Outlets::Way::live, nullptr)) {
+  if (item.way == Outlets::Way::kept && item.message->qos == 0 && item.message->will_of == 0 &&
+      error.code == Errc::no_quorum && broker_.outlets.publish(*item.message, Outlets::Way::live, nullptr)) {
     ++broker_.context.counts.drops["not_retained"];
+    has_missed_retaining_ = true;
     broker_.router.route(item.message);
   } else {
     item.fault = fault_of(error);
@@ -115,15 +155,25 @@ void Publisher::on_failure(Pending& item, const Error& error) {
 // Local subscribers get a message before its publisher gets the acknowledgement.
 void Publisher::on_receipt(std::uint64_t serial, const Result<Receipt>& receipt) {
   Pending& item = at(serial);
+  if (item.way == Outlets::Way::kept) --unanswered_;
   if (!receipt) {
+    has_unknown_outcome_ = true;
+    // With QoS 2, the client's next attempt may be a repeat.
+    if (item.way == Outlets::Way::kept && item.message->qos == 2 &&
+        broker_.outlets.pattern_of(item.message->name) != nullptr)
+      ++broker_.context.counts.drops["not_copied"];
     on_failure(item, receipt.error());
   } else if (item.way == Outlets::Way::native) {
     item.stage = Stage::done;
+  } else if (receipt->duplicate && receipt->number == 0) {
+    broker_.epochs.on_fenced(sent_epoch_);
+    item.stage = Stage::ready;
+    unsent_ = std::min(unsent_, serial);
   } else {
     item.number = receipt->number;
     broker_.kept.on_committed(item.number);
-    broker_.kept.when_handled(item.number, [self = shared_from_this(), serial] {
-      if (self->at(serial).message->stores) return self->await_stored(serial, Stage::done);
+    broker_.kept.when_handled(item.number, [self = shared_from_this(), serial](const Result<void>& handled) {
+      if (handled && self->at(serial).message->stores) return self->await_stored(serial, Stage::done);
       self->at(serial).stage = Stage::done;
       self->advance();
     });
@@ -131,20 +181,29 @@ void Publisher::on_receipt(std::uint64_t serial, const Result<Receipt>& receipt)
   advance();
 }
 
+void Publisher::retry_soon() {
+  if (std::exchange(retrying_, true)) return;
+  broker_.outlets.retry([self = shared_from_this()] {
+    self->retrying_ = false;
+    self->advance();
+  });
+}
+
 void Publisher::advance() {
   for (; !retrying_ && unsent_ < first_ + items_.size(); ++unsent_) {
     Pending& item = at(unsent_);
     if (item.stage == Stage::storing || (item.stage == Stage::ready && awaits_earlier(item))) break;
-    if (item.stage == Stage::done || send(item, unsent_)) continue;
-    retrying_ = true;
-    broker_.outlets.retry([self = shared_from_this()] {
-      self->retrying_ = false;
-      self->advance();
-    });
+    if (item.stage == Stage::ready && !check_admission(item)) break;
+    if (item.stage != Stage::ready || send(item, unsent_)) continue;
+    retry_soon();
     break;
   }
   const std::uint64_t before = first_;
   while (first_ < unsent_ && items_.front().stage == Stage::done) {
+    if (!copy(items_.front())) {
+      retry_soon();
+      break;
+    }
     Pending item = std::move(items_.front());
     items_.pop_front();
     ++first_;
@@ -166,7 +225,10 @@ void Publisher::finish(Pending& item) {
   }
   if (!item.fault && !item.repeat) ++counts.messages_in;
   if (item.ticket != 0) broker_.retained.end_publication(item.ticket);
-  if (item.fault && item.id == 0) ++counts.drops[item.wire ? "refused" : "will"];
+  if (message.will_of != 0 && item.fault.reason == Reason::busy)
+    has_unknown_outcome_ = true;  // the record keeps the will for another attempt
+  else if (item.fault && item.id == 0)
+    ++counts.drops[item.wire ? "refused" : "will"];
   if (!item.wire) return;
   // Many clients take every PUBACK for a success. A closed connection makes them send the message again.
   const bool has_answer =

@@ -4,7 +4,9 @@
 // found in mqtt/kept, so a message that the client sends again is not published twice.
 #pragma once
 
-#include "node/gateway/mqtt/kept/kept_log.hpp"
+#include "node/gateway/mqtt/state/record.hpp"
+
+#include <map>
 
 namespace boato::gateway::mqtt {
 
@@ -27,16 +29,13 @@ class Receipts {
   // Records name a position from now on. `latest` is a committed number of mqtt/kept.
   void track(std::uint64_t latest) { upto_ = upto_.value_or(latest); }
   [[nodiscard]] bool is_tracked() const { return upto_.has_value(); }
-  // Adds the identifiers that the record could not list. The log must be open.
-  [[nodiscard]] Async<Result<void>> recover(Context& context, KeptLog& kept, std::string client);
   // A record that is offline needs no position, if all its messages are known.
   void save(Record& record, std::uint64_t latest) const;
 
  private:
   std::map<std::uint16_t, bool> confirmed_;  // true: its event is committed
   std::optional<std::uint64_t> upto_;
-  WallTime ended_;  // the former connection has published nothing later
-  bool complete_;   // mqtt/kept has no message of the client that is unknown here
+  bool complete_;  // mqtt/kept has no message of the client that is unknown here
 };
 
 }  // namespace boato::gateway::mqtt

@@ -5,8 +5,11 @@
 
 namespace boato::gateway::mqtt {
 
-Retained::Retained(Context& context, Table& table)
-    : table_{table}, bytes_max_{context.settings.number("mqtt.retained_max")} {
+Retained::Retained(Context& context, Table& table, KeptLog& kept)
+    : table_{table},
+      kept_{kept},
+      has_native_names_{!context.settings.list("mqtt.native").empty()},
+      bytes_max_{context.settings.number("mqtt.retained_max")} {
   table_.watch([this](const std::string& key, const TableEntry* entry) {
     if (!key.starts_with("r/")) return;
     on_change(key.substr(2), entry);
@@ -74,6 +77,22 @@ void Retained::end_publication(std::uint64_t ticket) {
 void Retained::after_publications(Loop::Task task) {
   if (tickets_.empty()) return task();
   waiting_.emplace_back(last_ticket_, std::move(task));
+}
+
+// Opening the log has refreshed the table. Later retained messages are in the log, except for native names.
+void Retained::catch_up(Loop::Task task) {
+  kept_.catch_up([this, task = std::move(task)](const Result<void>& current) {
+    if (!current || (!has_native_names_ && repaired_gaps_ == gaps_)) return after_publications(task);
+    table_.refresh([this, task, gaps = gaps_](const Result<void>& refreshed) {
+      if (refreshed) repaired_gaps_ = gaps;
+      after_publications(task);
+    });
+  });
+}
+
+void Retained::on_gap() {
+  ++gaps_;
+  writes_.on_gap();
 }
 
 void Retained::delete_expired() {

@@ -12,7 +12,7 @@ namespace boato::gateway::mqtt {
 
 class Retained {
  public:
-  Retained(Context& context, Table& table);
+  Retained(Context& context, Table& table, KeptLog& kept);
 
   [[nodiscard]] RetainedWrites& writes() { return writes_; }
   // The next message of the scan, or null at its end.
@@ -24,6 +24,12 @@ class Retained {
   [[nodiscard]] std::uint64_t begin_publication(const Message& message);
   void end_publication(std::uint64_t ticket);
   void after_publications(Loop::Task task);
+
+  // Afterwards this gateway knows every retained message that was acknowledged anywhere before the call.
+  // Without a quorum the task runs too.
+  void catch_up(Loop::Task task);
+  // Events of mqtt/kept were skipped.
+  void on_gap();
 
   // Deletes some of the messages that have expired.
   void delete_expired();
@@ -37,7 +43,10 @@ class Retained {
   void on_change(const std::string& name, const TableEntry* entry);
 
   Table& table_;
-  RetainedWrites writes_{table_};
+  KeptLog& kept_;
+  const bool has_native_names_;
+  std::uint64_t gaps_ = 0, repaired_gaps_ = 0;
+  RetainedWrites writes_{table_, kept_};
   const std::size_t bytes_max_;
   std::map<std::string, Stored, std::less<>> names_;
   std::set<std::pair<WallTime, std::string>> expiries_;

@@ -15,7 +15,8 @@ void RetainedWrites::put(MessagePtr message, bool own) {
   const std::string name = message->name;
   Newest& newest = names_[name];
   newest.message = std::move(message);
-  newest.own = own;
+  newest.own = own || newest.writing;  // the running write may store an older message
+  newest.is_confirmed = false;
   newest.seconds = 0;
   settle(name);
 }
@@ -32,34 +33,56 @@ void RetainedWrites::await(const std::string& name, Done done) {
   settle(name);
 }
 
-bool RetainedWrites::is_stored(const Message& message) const {
+void RetainedWrites::on_gap() {
+  for (const auto& [name, newest] : std::exchange(names_, {}))
+    for (const Done& done : newest.waiting)
+      done(Error{Errc::timeout, "this gateway has fallen behind mqtt/kept"});
+}
+
+// An absent entry proves no deletion, because this copy of the table may be behind.
+bool RetainedWrites::is_stored(const Newest& newest) const {
+  const Message& message = *newest.message;
   const TableEntry* entry = table_.find(retained_key(message.name));
-  return message.payload.empty() ? entry == nullptr
+  return message.payload.empty() ? entry == nullptr && newest.is_confirmed
                                  : entry != nullptr && entry->value == encode_message(message);
 }
 
-// The write has a condition, so a gateway that was suspended cannot overwrite a newer message. A gateway that
-// has a client to answer writes another's message too, because that gateway may have failed.
+// The entry's version is read before the barrier, and is the condition of the write. So the write never
+// replaces a newer message. A gateway that has a client to answer writes another's message too.
 void RetainedWrites::settle(const std::string& name) {
   const auto at = names_.find(name);
   if (at == names_.end()) return;
   Newest& newest = at->second;
   if (newest.writing || (!newest.own && newest.waiting.empty() && newest.seconds < owner_seconds)) return;
-  std::vector<Done> waiting = std::exchange(newest.waiting, {});
-  if (is_stored(*newest.message)) {
-    for (const Done& done : waiting) done({});
+  if (is_stored(newest)) {
+    for (const Done& done : std::exchange(newest.waiting, {})) done({});
     return;
   }
-  const TableEntry* entry = table_.find(retained_key(name));
-  TableChange change{retained_key(name), std::nullopt, entry != nullptr ? entry->version : 0};
-  if (!newest.message->payload.empty()) change.value = encode_message(*newest.message);
   newest.writing = true;
-  table_.write(
-      {std::move(change)},
-      [this, name, waiting = std::move(waiting)](const Result<std::uint64_t>& written) {
-        on_written(name, written, waiting);
-      },
-      Table::Visible::everywhere);
+  const TableEntry* entry = table_.find(retained_key(name));
+  const std::uint64_t version = entry != nullptr ? entry->version : 0;
+  if (!newest.message->stores) return write(name, version);
+  kept_.catch_up([this, name, version](const Result<void>& current) {
+    current ? write(name, version) : on_written(name, current.error(), {});
+  });
+}
+
+void RetainedWrites::write(const std::string& name, std::uint64_t version) {
+  const auto at = names_.find(name);
+  if (at == names_.end()) return;
+  const MessagePtr message = at->second.message;
+  TableChange change{retained_key(name), std::nullopt, version};
+  if (!message->payload.empty()) change.value = encode_message(*message);
+  table_.write({std::move(change)}, [this, name, message, waiting = std::exchange(at->second.waiting, {})](
+                                        const Result<std::uint64_t>& written) {
+    if (const auto known = names_.find(name);
+        written && known != names_.end() && known->second.message == message) {
+      known->second.is_confirmed = true;
+      // The messages of a native topic have no order but that of the table.
+      if (!message->stores) forget(name);
+    }
+    on_written(name, written, waiting);
+  });
 }
 
 void RetainedWrites::on_written(const std::string& name, const Result<std::uint64_t>& written,
@@ -83,7 +106,7 @@ void RetainedWrites::on_second() {
     Newest& newest = at->second;
     if (++newest.seconds < owner_seconds || newest.writing) {
       ++at;
-    } else if (newest.waiting.empty() && (newest.message->expired() || is_stored(*newest.message))) {
+    } else if (newest.waiting.empty() && (newest.message->expired() || is_stored(newest))) {
       at = names_.erase(at);
     } else {
       due.push_back((at++)->first);

@@ -66,12 +66,15 @@ Fault ClientHandler::on_connect(const Frame& frame) {
     return {Reason::bad_client_id, "a persistent session needs a client ID"};
   client_ = assigned ? "boato" + random_digits() : std::string{packet.client};
   if (assigned) connack_.assigned_client = client_;
-  // A client of MQTT 3.1.1 cannot be told to use another keep alive.
-  if (v5 && broker_.keep_alive_max < (packet.keep_alive == 0 ? 0xFFFFU : packet.keep_alive))
-    connack_.keep_alive = static_cast<std::uint16_t>(broker_.keep_alive_max);
+  if (broker_.keep_alive_max < (packet.keep_alive == 0 ? 0xFFFFU : packet.keep_alive)) {
+    if (v5)
+      connack_.keep_alive = static_cast<std::uint16_t>(broker_.keep_alive_max);
+    else
+      broker_.warn_once("mqtt.keep_alive_max has no effect on clients of MQTT 3, which cannot be told of it");
+  }
   silence_max_ = std::chrono::milliseconds{connack_.keep_alive.value_or(packet.keep_alive) * 1500};
 
-  Registry::Request request{client_, packet.clean_start || assigned, {}, wire_, {}};
+  Opener::Request request{client_, packet.clean_start || assigned, {}, wire_, {}};
   request.record.expiry = v5                   ? packet.properties.session_expiry.value_or(0)
                           : packet.clean_start ? 0
                                                : Record::never;
@@ -91,7 +94,7 @@ Fault ClientHandler::on_connect(const Frame& frame) {
   return {};
 }
 
-void ClientHandler::on_login(Registry::Request request, const Result<void>& login) {
+void ClientHandler::on_login(Opener::Request request, const Result<void>& login) {
   if (!login && login.error().code == Errc::would_block)
     return wire_->refuse({Reason::busy, "too many logins are waiting"});
   if (!login) return wire_->refuse({Reason::bad_login, "the user name or the password is wrong"});
@@ -103,7 +106,7 @@ void ClientHandler::on_login(Registry::Request request, const Result<void>& logi
   request.done = [weak = weak_from_this()](const std::shared_ptr<OpenSession>& session) {
     if (const auto self = weak.lock()) self->on_opened(session);
   };
-  registry_.open(std::move(request));
+  opener_.open(std::move(request));
 }
 
 void ClientHandler::on_opened(const std::shared_ptr<OpenSession>& session) {
@@ -136,7 +139,7 @@ Fault ClientHandler::on_publish(const Frame& frame) {
   if (packet.qos == 2 && session_->record.expiry > 0 && !tracking_is_saved_) {
     publisher.receipts().track(broker_.kept.latest());
     postpone();
-    registry_.save(*session_, [weak = weak_from_this()](const Result<void>& saved) {
+    registry_.save(session_, [weak = weak_from_this()](const Result<void>& saved) {
       const auto self = weak.lock();
       if (!self || !self->session_) return;
       self->tracking_is_saved_ = saved.has_value();
@@ -228,9 +231,12 @@ void ClientHandler::on_writable() {
 
 void ClientHandler::on_second() { check_keep_alive(); }
 
-void ClientHandler::check_keep_alive() {
+void ClientHandler::check_keep_alive(bool has_read) {
   if (!session_ || paused_ || silence_max_.count() == 0) return;
   const auto left = std::chrono::ceil<Duration>(last_heard_ + silence_max_ - Clock::now());
+  // After a suspension of this node, the client's packets may still wait in the socket.
+  if (left.count() <= 0 && !has_read)
+    return broker_.context.loop.defer([self = shared_from_this()] { self->check_keep_alive(true); });
   if (left.count() <= 0)
     return wire_->refuse({Reason::keep_alive_timeout, "nothing was received within the keep alive time"});
   if (left <= std::chrono::seconds{1})

@@ -2,14 +2,18 @@
 // Reads the packets of one connection, and checks that they come in a valid order.
 #pragma once
 
+#include "node/gateway/mqtt/session/opener.hpp"
 #include "node/gateway/mqtt/session/subscribing.hpp"
 
 namespace boato::gateway::mqtt {
 
 class ClientHandler final : public Session, public std::enable_shared_from_this<ClientHandler> {
  public:
-  ClientHandler(Broker& broker, Registry& registry, std::shared_ptr<Client> client)
-      : broker_{broker}, registry_{registry}, wire_{std::make_shared<Wire>(std::move(client))} {}
+  ClientHandler(Broker& broker, Registry& registry, Opener& opener, std::shared_ptr<Client> client)
+      : broker_{broker},
+        registry_{registry},
+        opener_{opener},
+        wire_{std::make_shared<Wire>(std::move(client))} {}
 
   std::size_t on_bytes(std::string_view input) override;
   void on_writable() override;
@@ -23,7 +27,7 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
   // A handler that pauses reading and sets `postponed_` is given the same packet again.
   Fault on_packet(const Frame& frame);
   Fault on_connect(const Frame& frame);
-  void on_login(Registry::Request request, const Result<void>& login);
+  void on_login(Opener::Request request, const Result<void>& login);
   void on_opened(const std::shared_ptr<OpenSession>& session);
   Fault on_publish(const Frame& frame);
   Fault resolve_alias(Publish& packet);
@@ -34,10 +38,11 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
   Fault postpone();
   void pause();
   void resume();
-  void check_keep_alive();
+  void check_keep_alive(bool has_read = false);
 
   Broker& broker_;
   Registry& registry_;
+  Opener& opener_;
   std::shared_ptr<Wire> wire_;
   std::string client_;
   bool is_v31_ = false, is_bridge_ = false;

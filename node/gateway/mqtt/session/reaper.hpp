@@ -4,35 +4,33 @@
 // A session is the duty of its last gateway, or of the live gateway with the lowest ID if that one is gone.
 #pragma once
 
-#include "node/gateway/mqtt/session/registry.hpp"
+#include "node/gateway/mqtt/session/opener.hpp"
 
 namespace boato::gateway::mqtt {
 
 class Reaper {
  public:
-  Reaper(Broker& broker, const Registry& registry);
+  Reaper(Broker& broker, Closer& closer, const Opener& opener);
 
-  // It must be called each second.
-  void sweep();
+  void on_second();
 
  private:
   struct Summary {
     PeerId owner;
-    bool online = false;
+    bool is_closed = false;
     WallTime due;
     std::string user;
   };
-  [[nodiscard]] bool has_failed(const PeerId& gateway);
-  void reap(const std::string& client);
-  void publish_will(const std::string& client, Record record, std::uint64_t version);
-  // Saves or erases the record, unless its entry has changed since `version`.
-  void finish(const std::string& client, const Record& record, std::uint64_t version);
+  [[nodiscard]] bool is_suspect(const PeerId& gateway);
+  void count_absences();
+  void sweep();
 
   Broker& broker_;
-  const Registry& registry_;
+  Closer& closer_;
+  const Opener& opener_;
   std::map<std::string, Summary> summaries_;
-  std::set<std::string> reaping_;
-  std::map<PeerId, std::chrono::steady_clock::time_point> missing_since_;
+  std::map<PeerId, int> absences_;  // the seconds in which this gateway had a quorum and missed that one
+  bool counting_ = false;
   Loop::Handle next_due_;
 };
 

@@ -21,7 +21,8 @@ Reason Subscribing::check(const Filter& filter) const {
 void Subscribing::subscribe(const Subscribe& packet) {
   id_ = packet.id;
   for (const auto& [name, value] : packet.properties.user)
-    if (name == "boato-where") where_ = value;
+    if (name == "boato-where")
+      where_ = where_ ? "(" + *where_ + ") AND (" + std::string{value} + ")" : std::string{value};
   for (const auto& [text, options] : packet.filters) {
     filters_.push_back({std::string{text}, options, packet.properties.subscription_id.value_or(0)});
     results_.push_back(check(filters_.back()));
@@ -53,7 +54,7 @@ void Subscribing::on_kept_open(const Result<void>& opened) {
 void Subscribing::on_selected(const Result<void>& selected) {
   if (!selected)
     refuse_all(selected.error().code == Errc::too_large ? Reason::quota_exceeded : Reason::not_offered);
-  broker_.retained.after_publications([next = then(&Subscribing::add_filters)] { next({}); });
+  broker_.retained.catch_up([next = then(&Subscribing::add_filters)] { next({}); });
 }
 
 void Subscribing::add_filters(const Result<void>& /*unused*/) {
@@ -63,6 +64,10 @@ void Subscribing::add_filters(const Result<void>& /*unused*/) {
     const Filter& filter = filters_[index];
     const bool added = session_->subscriber->subscribe(filter, selection_);
     results_[index] = added ? static_cast<Reason>(filter.options.qos) : Reason::quota_exceeded;
+    if (added && (is_shared(filter.text) || session_->record.expiry > 0) &&
+        broker_.outlets.may_be_native(plain_filter(filter.text)))
+      broker_.warn_once(
+          "offline sessions and shared subscriptions get no messages under mqtt.native; use mqtt.topics");
     if (filter.text.starts_with("$SYS")) broker_.status.report_soon();
     changes_record_ = changes_record_ || (added && (is_shared(filter.text) || session_->record.expiry > 0));
   }
@@ -84,7 +89,7 @@ void Subscribing::unsubscribe(const Subscribe& packet) {
 
 void Subscribing::save() {
   if (!changes_record_) return answer({});
-  registry_.save(*session_, then(&Subscribing::on_saved));
+  registry_.save(session_, then(&Subscribing::on_saved));
 }
 
 void Subscribing::on_saved(const Result<void>& saved) {

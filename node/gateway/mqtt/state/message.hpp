@@ -29,6 +29,8 @@ struct Message {
   std::uint64_t after = 0;      // in mqtt/live: it is delivered after this number of mqtt/kept
   std::uint64_t follows = 0;    // in mqtt/kept: it is delivered after this event of its node in mqtt/live
   std::uint16_t packet_id = 0;  // with QoS 2, from a persistent session
+  std::uint64_t will_of = 0;    // the stamp of the connection whose will this is
+  PeerId gateway{};             // in mqtt/kept: the event's publisher
   bool stores = false;          // in mqtt/kept: it becomes the retained message of its name
 
   [[nodiscard]] std::size_t size() const {

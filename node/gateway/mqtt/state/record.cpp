@@ -99,6 +99,7 @@ std::string encode_record(const Record& record) {
   put_number(out, record.landmark.number);
   put_number(out, record.landmark.time.time_since_epoch().count());
   if (record.published_upto) put_number(out, *record.published_upto);
+  if (record.epoch != 0) put_number(out, record.epoch);
   return out;
 }
 
@@ -127,7 +128,8 @@ std::optional<Record> decode_record(std::string_view encoded) {
   else
     record.landmark = {in.be<std::uint64_t>(), WallTime{Duration{in.be<std::int64_t>()}}};
   if (!in.ok()) return std::nullopt;
-  if (const auto upto = in.be<std::uint64_t>(); in.ok()) record.published_upto = upto;
+  if (in.left() >= sizeof(std::uint64_t)) record.published_upto = in.be<std::uint64_t>();
+  if (in.left() >= sizeof(std::uint32_t)) record.epoch = in.be<std::uint32_t>();
   return record;
 }
 

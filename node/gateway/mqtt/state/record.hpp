@@ -59,8 +59,15 @@ struct Record {
   // them.
   std::vector<std::uint16_t> received;
   Landmark landmark;  // of the log that the numbers above belong to
-  // The client's messages with QoS 2 above this number of mqtt/kept await PUBREL too.
+  // The client's messages with QoS 2 above this number of mqtt/kept await PUBREL too. Its will may be there.
   std::optional<std::uint64_t> published_upto;
+  // The owner may still commit messages of this connection in this epoch. 0: in none that can be fenced.
+  std::uint32_t epoch = 0;
+
+  // The connection has ended, and the outcome of all its messages is known.
+  [[nodiscard]] bool is_closed() const { return offline_since && epoch == 0 && !published_upto; }
+  // A clean start may overwrite it.
+  [[nodiscard]] bool is_vacant() const { return is_closed() && !will; }
 
   // Both are WallTime::max() while the client is connected.
   [[nodiscard]] WallTime expires_at() const;
@@ -72,6 +79,7 @@ struct Record {
 
 // Format 2: a byte 2, and the fields in their order. A list has a 32-bit count. Format 1 has no landmark.
 // Format 2.1 appends `published_upto` if it is set. Readers of format 2 ignore it.
+// Format 2.2 then appends `epoch` unless it is 0. Its four bytes are too few to pass for `published_upto`.
 [[nodiscard]] std::string encode_record(const Record& record);
 [[nodiscard]] std::optional<Record> decode_record(std::string_view encoded);
 

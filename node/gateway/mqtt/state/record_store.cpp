@@ -3,11 +3,20 @@
 
 #include "node/util/printable.hpp"
 
+#include <algorithm>
+
 namespace boato::gateway::mqtt {
 namespace {
 
 std::optional<Record> record_in(const TableEntry* entry) {
   return entry != nullptr ? decode_record(entry->value) : std::nullopt;
+}
+
+bool is_erasable(const Record& record) { return record.is_vacant() && record.expiry == 0; }
+
+TableChange record_change(const std::string& client, const Record& record, std::uint64_t version) {
+  return {record_key(client), is_erasable(record) ? std::nullopt : std::optional{encode_record(record)},
+          version};
 }
 
 }  // namespace
@@ -37,23 +46,72 @@ void RecordStore::count(const std::string& client, const Record* record) {
 void RecordStore::save(const std::string& client, Record record, Done done) {
   count(client, &record);
   Save& save = saves_[client];
+  if (save.record.stamp != record.stamp) {
+    if (save.record.is_vacant() && save.record.stamp == save.sent) save.vacated = save.sent;
+    save.cancelled = false;
+    save.claims.clear();
+  }
+  if (auto claims = next_claims_.extract(client)) save.claims.merge(claims.mapped());
   save.record = std::move(record);
   save.changed = true;
   if (done) save.waiting.push_back(std::move(done));
   write(client);
 }
 
-void RecordStore::adopt(const std::string& client, Record record, Table::Done done) {
-  record.owner = context_.peer.id();
-  table_.write({{record_key(client), encode_record(record), table_.find(record_key(client))->version}},
-               std::move(done));
+void RecordStore::flush(const std::string& client, Done done) {
+  const auto at = saves_.find(client);
+  if (at == saves_.end()) return done({});
+  at->second.waiting.push_back(std::move(done));
+  write(client);
+}
+
+void RecordStore::cancel(const std::string& client) {
+  next_claims_.erase(client);
+  if (const auto at = saves_.find(client); at != saves_.end()) at->second.cancelled = true;
+}
+
+void RecordStore::add_claim(const std::string& client, std::string key, Loop::Task on_written) {
+  next_claims_[client].emplace(std::move(key), std::move(on_written));
+}
+
+Async<Result<std::uint64_t>> RecordStore::replace(const std::string& client, const Record& record,
+                                                  std::uint64_t version) {
+  return table_.await_write({record_change(client, record, version)});
+}
+
+std::optional<Record> RecordStore::stored(const std::string& client) const {
+  return record_in(table_.find(record_key(client)));
+}
+
+std::uint64_t RecordStore::version(const std::string& client) const {
+  const TableEntry* entry = table_.find(record_key(client));
+  return entry != nullptr ? entry->version : 0;
 }
 
 std::optional<Record> RecordStore::find(const std::string& client) const {
-  std::optional<Record> stored = record_in(table_.find(record_key(client)));
+  std::optional<Record> present = stored(client);
   const auto at = saves_.find(client);
-  if (at == saves_.end() || (stored && stored->stamp > at->second.record.stamp)) return stored;
+  if (at == saves_.end() || (present && present->stamp > at->second.record.stamp)) return present;
   return at->second.record;
+}
+
+bool RecordStore::is_superseded(const Save& save, const std::optional<Record>& present) const {
+  const Record& record = save.record;
+  const auto is_taken = [this](const auto& claim) { return table_.find(claim.first) != nullptr; };
+  if (save.cancelled || std::ranges::any_of(save.claims, is_taken)) return true;
+  if (!present) return save.found == record.stamp && record.will;
+  if (present->stamp != record.stamp) return present->stamp > record.stamp || save.found == record.stamp;
+  return present->owner != record.owner || (record.will && !present->will);
+}
+
+// A claim's value is the stamp of its connection. A write may have succeeded although it has failed here.
+void RecordStore::confirm_claims(Save& save) {
+  std::erase_if(save.claims, [&](const auto& claim) {
+    const TableEntry* entry = table_.find(claim.first);
+    if (entry == nullptr || entry->value != std::to_string(save.record.stamp)) return false;
+    context_.loop.defer(claim.second);
+    return true;
+  });
 }
 
 void RecordStore::write(const std::string& client) {
@@ -61,24 +119,31 @@ void RecordStore::write(const std::string& client) {
   if (at == saves_.end() || at->second.writing) return;
   Save& save = at->second;
   std::vector<Done> waiting = std::exchange(save.waiting, {});
-  const TableEntry* entry = table_.find(record_key(client));
-  const std::optional<Record> stored = record_in(entry);
-  const bool erases = save.record.offline_since && save.record.expiry == 0;
-  if (stored && stored->stamp > save.record.stamp) {
+  const std::optional<Record> present = stored(client);
+  const bool is_occupied = present && present->stamp != save.record.stamp && !present->is_vacant() &&
+                           (present->stamp != save.vacated || present->owner != context_.peer.id());
+  confirm_claims(save);
+  if (is_superseded(save, present) || (is_occupied && is_erasable(save.record))) {
     saves_.erase(at);
-    count(client, &*stored);
+    count(client, present ? &*present : nullptr);
     for (const Done& done : waiting)
       done(Error{Errc::fenced, "another connection has taken over the session"});
     return;
   }
   save.writing = true;
   save.changed = false;
-  TableChange change{record_key(client), std::nullopt, entry != nullptr ? entry->version : 0};
-  if (!erases) change.value = encode_record(save.record);
-  table_.write({std::move(change)},
-               [this, client, waiting = std::move(waiting)](const Result<std::uint64_t>& written) {
-                 on_written(client, waiting, written);
-               });
+  const auto answer = [this, client, waiting = std::move(waiting)](const Result<std::uint64_t>& written) {
+    on_written(client, waiting, written);
+  };
+  if (is_occupied)
+    return vacate_(client, [answer](const Result<void>& step) {
+      answer(step ? Error{Errc::expect_failed} : step.error());
+    });
+  save.found = present ? present->stamp : 0;
+  save.sent = save.record.stamp;
+  std::vector<TableChange> changes{record_change(client, save.record, version(client))};
+  for (const auto& [key, task] : save.claims) changes.push_back({key, std::to_string(save.record.stamp), 0});
+  table_.write(changes, answer);
 }
 
 void RecordStore::on_written(const std::string& client, std::vector<Done> waiting,
@@ -94,10 +159,13 @@ void RecordStore::on_written(const std::string& client, std::vector<Done> waitin
     context_.log(
         "warn", "limit.hit",
         "the MQTT session of '" + printable(client) + "' exceeds limits.payload_max, and is not saved");
-  if (save.changed)
+  confirm_claims(save);
+  if (save.changed) {
     write(client);
-  else if (written || too_large || (save.record.offline_since && save.record.expiry == 0))
-    saves_.erase(client);  // the reaper erases the record of a session that has ended
+  } else {
+    for (Done& flushed : std::exchange(save.waiting, {})) waiting.push_back(std::move(flushed));
+    if (written || too_large || (is_erasable(save.record) && version(client) == 0)) saves_.erase(client);
+  }
   for (const Done& done : waiting) done(written ? Result<void>{} : written.error());
 }
 
