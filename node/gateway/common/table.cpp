@@ -124,8 +124,21 @@ void Table::on_opened(Opened opened, std::size_t asked_before) {
   if (!unsent_.empty() || announced_meanwhile_) connect();
 }
 
+// Only a new write is refused when there is no quorum.
+void Table::check_quorum() {
+  const std::uint64_t overdue = std::exchange(posted_a_second_ago_, posted_);
+  if (unanswered_.empty() || unanswered_.begin()->first > overdue) return;
+  write({}, [this, last = posted_](const Result<std::uint64_t>& probed) {
+    while (!probed && probed.error().code == Errc::no_quorum && !unanswered_.empty() &&
+           unanswered_.begin()->first <= last)
+      if (const Done done = std::move(unanswered_.extract(unanswered_.begin()).mapped()))
+        done(Error{Errc::timeout, topic_ + " has lost its quorum; the write may still be applied"});
+  });
+}
+
 // A machine is fenced when its topic was removed or founded anew.
 void Table::on_second() {
+  if (machine_ && ends_writes_) check_quorum();
   // An empty write makes every gateway announce its version again.
   if (machine_ && presence_->is_overdue()) write({}, {}, Visible::everywhere);
   if (machine_) {
@@ -168,9 +181,10 @@ void Table::post_all() {
 
 // Returns false if the write must be posted again.
 bool Table::post(const Write& write) {
-  const auto answer = [this, done = write.done,
+  const auto answer = [this, serial = ++posted_,
                        visible = write.visible](const Result<Machine::Done>& outcome) {
-    --unanswered_;
+    const auto waiting = unanswered_.extract(serial);
+    const Done done = waiting ? std::move(waiting.mapped()) : nullptr;
     if (!done) return;
     if (!outcome) return done(outcome.error());
     if (outcome->result != write_done)
@@ -186,7 +200,7 @@ bool Table::post(const Write& write) {
   if (!posted && posted.error().code == Errc::would_block &&
       std::chrono::steady_clock::now() < write.deadline)
     return false;
-  ++unanswered_;
+  unanswered_.emplace(posted_, write.done);
   if (!posted) later(Result<Machine::Done>{posted.error()});
   return true;
 }

@@ -52,8 +52,11 @@ class Table {
   [[nodiscard]] Presence& presence() { return *presence_; }
   // How often the topic was removed or created again. Entries then vanish without a write.
   [[nodiscard]] std::uint64_t restarts() const { return restarts_; }
+  // By default, a write that is under way waits for a lost quorum to return. After this call it ends with
+  // `timeout`.
+  void end_writes_without_quorum() { ends_writes_ = true; }
   // No write or refresh is unanswered.
-  [[nodiscard]] bool idle() const { return unanswered_ == 0 && unsent_.empty() && posting_.empty(); }
+  [[nodiscard]] bool idle() const { return unanswered_.empty() && unsent_.empty() && posting_.empty(); }
 
  private:
   struct Write {
@@ -76,6 +79,7 @@ class Table {
   void send_refresh();
   void on_changes(const TableEntries& changed);
   void on_restored(const TableEntries& entries);
+  void check_quorum();
   void on_second();
 
   Context& context_;
@@ -86,7 +90,9 @@ class Table {
   std::vector<Write> unsent_;  // until there is a machine
   std::deque<Write> posting_;  // until the outbox has room
   std::vector<std::function<void(const Result<void>&)>> refreshes_;
-  std::size_t unanswered_ = 0;
+  std::map<std::uint64_t, Done> unanswered_;  // by serial number
+  std::uint64_t posted_ = 0, posted_a_second_ago_ = 0;
+  bool ends_writes_ = false;
   std::uint64_t restarts_ = 0;
   TableEntries entries_;
   std::vector<Watcher> watchers_;

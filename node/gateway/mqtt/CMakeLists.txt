@@ -18,6 +18,7 @@ boato_gateway(mqtt
     kept/epochs.cpp
     kept/kept_log.cpp
     kept/kept_pages.cpp
+    kept/kept_writer.cpp
     kept/log_cut.cpp
     live/fences.cpp
     live/interest.cpp

@@ -16,6 +16,7 @@ class MqttService final : public Service {
       : table_{std::move(table)},
         broker_{context, *table_, std::move(live), [this](const Item& item) { on_kept(item); }},
         seconds_{context.loop.every(std::chrono::seconds{1}, [this] { on_second(); })} {
+    table_->end_writes_without_quorum();
     if (broker_.inflight_max != context.settings.number("mqtt.inflight_max"))
       broker_.warn_once("mqtt.inflight_max must be from 1 to 16384, so the nearest of these applies");
   }

@@ -89,47 +89,51 @@ std::string properties_of(const Event& event) {
 
 }  // namespace
 
-Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel level,
-                              std::function<void(const Result<Receipt>&)> on_receipt,
-                              ProducerSequence producer) {
+MessageEvent::MessageEvent(std::string_view topic, const Message& message) {
   AttributeList list;
-  if (!message.client.empty() || is_gateway_topic(topic.name()))
+  if (!message.client.empty() || is_gateway_topic(topic))
     list.add("mqtt.client", std::string_view{message.client});
-  if (message.qos != usual_qos(topic.name())) list.add("mqtt.qos", std::int64_t{message.qos});
+  if (message.qos != usual_qos(topic)) list.add("mqtt.qos", std::int64_t{message.qos});
   if (message.retain) list.add("mqtt.retain", true);
   if (message.expiry) list.add("mqtt.expiry", std::int64_t{*message.expiry});
   const auto add_count = [&](std::string_view name, std::uint64_t count) {
     if (count != 0) list.add(name, static_cast<std::int64_t>(count));
   };
-  if (topic.name() == live_topic) add_count("mqtt.after", message.after);
-  if (topic.name() == kept_topic) {
+  if (topic == live_topic) add_count("mqtt.after", message.after);
+  if (topic == kept_topic) {
     add_count("mqtt.follows", message.follows);
     add_count("mqtt.id", message.packet_id);
     add_count("mqtt.will", message.will_of);
     if (message.stores) list.add("mqtt.store", true);
   }
   Properties properties;
-  std::string order;
   const bool fits =
-      message.properties.empty() ||
-      (!decode_message_properties(message.properties, properties) && add_properties(list, properties, order));
+      message.properties.empty() || (!decode_message_properties(message.properties, properties) &&
+                                     add_properties(list, properties, order_));
 
-  PublishOptions options{.attributes = list.attributes(),
-                         .key = key_of(message.name),
-                         .content_type = properties.content_type.value_or("")};
+  event_ = {bytes(message.payload), key_of(message.name), properties.content_type.value_or(""),
+            list.attributes()};
+  if (fits && event_.key.size() == message.name.size()) return;
+  std::string metadata;
+  put_field(metadata, message.name);
+  wrapped_ = wrap({metadata.append(message.properties), message.payload});
+  event_.payload = bytes(wrapped_);
+  event_.content_type = type_ = envelope_type("mqtt");
+}
+
+Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel level,
+                              std::function<void(const Result<Receipt>&)> on_receipt,
+                              ProducerSequence producer) {
+  MessageEvent encoded{topic.name(), message};
+  BatchEvent event = encoded.take();
+  PublishOptions options{
+      .attributes = std::move(event.attributes), .key = event.key, .content_type = event.content_type};
   // A message that was sent once is sent again even if it has expired, so mqtt/kept must not hide it.
   if (message.expiry && topic.name() != kept_topic) options.ttl = message.expires_at() - message.time;
   options.receipt = on_receipt ? level : ReceiptLevel::accepted;
   options.on_receipt = std::move(on_receipt);
   options.producer = std::move(producer);
-  std::string type, wrapped;
-  if (!fits || options.key.size() < message.name.size()) {
-    std::string metadata;
-    put_field(metadata, message.name);
-    wrapped = wrap({metadata.append(message.properties), message.payload});
-    options.content_type = type = envelope_type("mqtt");
-  }
-  const auto published = topic.try_publish(bytes(wrapped.empty() ? message.payload : wrapped), options);
+  const auto published = topic.try_publish(event.payload, options);
   return published ? Result<EventId>{published->id()} : published.error();
 }
 

@@ -14,6 +14,20 @@ constexpr std::string_view live_topic = "mqtt/live", kept_topic = "mqtt/kept";
   return topic == live_topic || topic == kept_topic;
 }
 
+// A message as an event of one topic. Its views point into the message and into this object.
+class MessageEvent {
+ public:
+  MessageEvent(std::string_view topic, const Message& message);
+  MessageEvent(const MessageEvent&) = delete;
+  MessageEvent& operator=(const MessageEvent&) = delete;
+
+  [[nodiscard]] BatchEvent take() { return std::move(event_); }
+
+ private:
+  std::string order_, type_, wrapped_;
+  BatchEvent event_;
+};
+
 // It does not wait. `level` applies if there is a callback. Errors: those of
 // Topic::try_publish.
 [[nodiscard]] Result<EventId> publish_event(Topic& topic, const Message& message, ReceiptLevel level,

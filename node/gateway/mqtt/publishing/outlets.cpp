@@ -17,7 +17,7 @@ Outlets::Outlets(Context& context, Topic live, KeptLog& kept, Fences& fences, Ep
     : context_{context},
       kept_{kept},
       fences_{fences},
-      epochs_{epochs},
+      writer_{context.loop, kept, epochs},
       patterns_{context.settings.list("mqtt.native")},
       native_patterns_{patterns_.size()},
       last_live_(last_live_slots) {
@@ -89,9 +89,13 @@ Result<EventId> Outlets::publish_in(std::string_view name, const Message& messag
   const bool uses_outbox = device_.has_outbox && (device_.is_leaf || is_cut_off) && name != kept_topic &&
                            (*topic)->contract().durability == Durability::disk;
   if (on_receipt && is_cut_off && !uses_outbox) return Error{Errc::no_quorum, "this node is offline"};
+  if (name == kept_topic) {
+    const Result<void> added = writer_.add(message, std::move(on_receipt));
+    return added ? Result<EventId>{EventId{}} : added.error();
+  }
   Result<EventId> published =
       publish_event(**topic, message, uses_outbox ? ReceiptLevel::accepted : ReceiptLevel::by_contract,
-                    std::move(on_receipt), name == kept_topic ? epochs_.next_sequence() : ProducerSequence{});
+                    std::move(on_receipt));
   // The topic was removed. The next message opens it again.
   if (!published && (published.error().code == Errc::closed || published.error().code == Errc::no_such))
     topics_.erase(std::string{name});

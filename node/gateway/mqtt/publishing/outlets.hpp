@@ -4,7 +4,7 @@
 
 #include <boato/device.hpp>
 
-#include "node/gateway/mqtt/kept/epochs.hpp"
+#include "node/gateway/mqtt/kept/kept_writer.hpp"
 #include "node/gateway/mqtt/live/fences.hpp"
 #include "node/gateway/mqtt/state/message.hpp"
 
@@ -27,8 +27,8 @@ class Outlets {
   // The filter begins as a pattern of mqtt.native does.
   [[nodiscard]] bool may_be_native(std::string_view filter) const;
 
-  // It notes in the message which earlier ones it follows. `on_receipt` runs on another thread. Errors: those
-  // of publish_event(); would_block also while the topic opens.
+  // It notes in the message which earlier ones it follows. `on_receipt` runs on any thread, and must keep the
+  // message alive. Errors: those of publish_event(); would_block also while the topic opens.
   [[nodiscard]] Result<void> publish(Message& message, Way way,
                                      std::function<void(const Result<Receipt>&)> on_receipt);
   // Publishes a copy in the topic of its name if mqtt.topics asks for that. A failure counts as a drop.
@@ -53,7 +53,7 @@ class Outlets {
   const DeviceState device_ = device_state(context_.peer);  // at the start
   KeptLog& kept_;
   Fences& fences_;
-  Epochs& epochs_;
+  KeptWriter writer_;
   std::vector<std::string> patterns_;
   const std::size_t native_patterns_;
   // The last event in mqtt/live of each recent name. Names with the same slot displace each other.

@@ -58,6 +58,7 @@ void Publisher::begin_retaining(Pending& item, std::uint64_t serial) {
     item.fault = {Reason::quota_exceeded, "the retained messages exceed mqtt.retained_max"};
   } else if (item.way == Outlets::Way::kept) {
     item.message->stores = true;
+    item.replaces = broker_.retained.writes().version(item.message->name);
   } else {
     item.stage = Stage::storing;
     broker_.retained.writes().put(item.message, true);
@@ -66,7 +67,7 @@ void Publisher::begin_retaining(Pending& item, std::uint64_t serial) {
 }
 
 void Publisher::await_stored(std::uint64_t serial, Stage then) {
-  broker_.retained.writes().await(at(serial).message->name,
+  broker_.retained.writes().await(at(serial).message->name, at(serial).replaces,
                                   [self = shared_from_this(), serial, then](const Result<void>& written) {
                                     Pending& item = self->at(serial);
                                     if (!written && item.id != 0) item.fault = fault_of(written.error());
@@ -157,7 +158,7 @@ void Publisher::on_receipt(std::uint64_t serial, const Result<Receipt>& receipt)
   Pending& item = at(serial);
   if (item.way == Outlets::Way::kept) --unanswered_;
   if (!receipt) {
-    has_unknown_outcome_ = true;
+    has_unknown_outcome_ = has_unknown_outcome_ || fault_of(receipt.error()).reason == Reason::busy;
     // With QoS 2, the client's next attempt may be a repeat.
     if (item.way == Outlets::Way::kept && item.message->qos == 2 &&
         broker_.outlets.pattern_of(item.message->name) != nullptr)

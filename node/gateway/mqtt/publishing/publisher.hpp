@@ -55,8 +55,9 @@ class Publisher : public std::enable_shared_from_this<Publisher> {
     Stage stage = Stage::ready;
     Outlets::Way way{};
     bool repeat = false;
-    std::uint64_t number = 0;  // in mqtt/kept
-    std::uint64_t ticket = 0;  // of Retained::begin_publication()
+    std::uint64_t number = 0;    // in mqtt/kept
+    std::uint64_t replaces = 0;  // the version of the retained message before this one was published
+    std::uint64_t ticket = 0;    // of Retained::begin_publication()
   };
   [[nodiscard]] Pending& at(std::uint64_t serial) { return items_[serial - first_]; }
   void begin_retaining(Pending& item, std::uint64_t serial);

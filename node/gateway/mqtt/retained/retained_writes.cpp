@@ -18,7 +18,6 @@ void RetainedWrites::put(MessagePtr message, bool own) {
   newest.own = own || newest.writing;  // the running write may store an older message
   newest.is_confirmed = false;
   newest.seconds = 0;
-  settle(name);
 }
 
 void RetainedWrites::forget(const std::string& name) {
@@ -26,9 +25,15 @@ void RetainedWrites::forget(const std::string& name) {
     for (const Done& done : old.mapped().waiting) done({});
 }
 
-void RetainedWrites::await(const std::string& name, Done done) {
+std::uint64_t RetainedWrites::version(const std::string& name) const {
+  const TableEntry* entry = table_.find(retained_key(name));
+  return entry != nullptr ? entry->version : 0;
+}
+
+void RetainedWrites::await(const std::string& name, std::uint64_t earlier, Done done) {
   const auto at = names_.find(name);
   if (at == names_.end()) return done({});
+  if (earlier == version(name)) at->second.older = earlier;
   at->second.waiting.push_back(std::move(done));
   settle(name);
 }
@@ -59,11 +64,11 @@ void RetainedWrites::settle(const std::string& name) {
     return;
   }
   newest.writing = true;
-  const TableEntry* entry = table_.find(retained_key(name));
-  const std::uint64_t version = entry != nullptr ? entry->version : 0;
-  if (!newest.message->stores) return write(name, version);
-  kept_.catch_up([this, name, version](const Result<void>& current) {
-    current ? write(name, version) : on_written(name, current.error(), {});
+  const std::uint64_t present = version(name);
+  if (std::exchange(newest.older, std::nullopt) == present || !newest.message->stores)
+    return write(name, present);
+  kept_.catch_up([this, name, present](const Result<void>& current) {
+    current ? write(name, present) : on_written(name, current.error(), {});
   });
 }
 
@@ -90,6 +95,7 @@ void RetainedWrites::on_written(const std::string& name, const Result<std::uint6
   const bool failed = !written && written.error().code != Errc::expect_failed;
   if (const auto at = names_.find(name); at != names_.end()) {
     at->second.writing = false;
+    if (written) at->second.older = *written;
     std::vector<Done>& later = at->second.waiting;
     if (failed) std::ranges::move(std::exchange(later, {}), std::back_inserter(waiting));
     if (failed && written.error().code == Errc::too_large) names_.erase(at);

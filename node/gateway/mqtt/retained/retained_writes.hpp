@@ -18,7 +18,8 @@ class RetainedWrites {
   struct Newest {
     MessagePtr message;  // an empty payload deletes the retained message
     bool own = false, writing = false;
-    bool is_confirmed = false;  // a write of this gateway has stored it
+    bool is_confirmed = false;             // a write of this gateway has stored it
+    std::optional<std::uint64_t> older{};  // a version of the entry that is known to have no newer message
     int seconds = 0;
     std::vector<Done> waiting{};
   };
@@ -31,7 +32,10 @@ class RetainedWrites {
   // A gateway of an older release writes this name itself.
   void forget(const std::string& name);
   // `done` runs, possibly at once, when the table has the name's message, or a newer one.
-  void await(const std::string& name, Done done);
+  // `earlier` was the name's version() before the caller published an event that is handled by now.
+  void await(const std::string& name, std::uint64_t earlier, Done done);
+  // Of the table's entry; 0: there is none.
+  [[nodiscard]] std::uint64_t version(const std::string& name) const;
   [[nodiscard]] const Names& names() const { return names_; }
 
   void on_change(const std::string& name) { settle(name); }
