@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """A node is suspended with unread packets of its clients, which go on at another node."""
 import contextlib
+import os
 import signal
 import unittest
 from collections.abc import Iterator
@@ -36,6 +37,7 @@ class Suspension(unittest.TestCase):
     def suspended(self) -> Iterator[None]:
         self.c.send(signal.SIGSTOP)
         try:
+            os.waitid(os.P_PID, self.c.pid, os.WSTOPPED)
             yield
         finally:
             self.c.send(signal.SIGCONT)
@@ -77,7 +79,8 @@ class Suspension(unittest.TestCase):
             old.send(old.publish_packet(self.name, "stale"), old.publish_packet(self.name, "stale", retain=True))
             old.close()
             self.connect(self.b, old.client).publish(self.name, "Online", 1, retain=True)
-        self.assertEqual(self.delivered(), ["Offline", "Online"])
+            self.assertEqual([self.watcher.message().payload for _ in range(2)], [b"Offline", b"Online"])
+        self.assertEqual(self.delivered(), [])
         self.assertEqual(self.retained(), [b"Online"] * 3)
         # The fence has ended the epoch of this connection too.
         staying.publish(self.name, "still here", 2)
