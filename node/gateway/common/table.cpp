@@ -124,14 +124,30 @@ void Table::on_opened(Opened opened, std::size_t asked_before) {
   if (!unsent_.empty() || announced_meanwhile_) connect();
 }
 
+// Only a new write is refused when there is no quorum.
+void Table::check_quorum() {
+  const std::uint64_t overdue = std::exchange(posted_a_second_ago_, posted_);
+  if (unanswered_.empty() || unanswered_.begin()->first > overdue) return;
+  write({}, [this, last = posted_](const Result<std::uint64_t>& probed) {
+    while (!probed && probed.error().code == Errc::no_quorum && !unanswered_.empty() &&
+           unanswered_.begin()->first <= last)
+      if (const Done done = std::move(unanswered_.extract(unanswered_.begin()).mapped()))
+        done(Error{Errc::timeout, topic_ + " has lost its quorum; the write may still be applied"});
+  });
+}
+
 // A machine is fenced when its topic was removed or founded anew.
 void Table::on_second() {
+  if (machine_ && ends_writes_) check_quorum();
+  // An empty write makes every gateway announce its version again.
+  if (machine_ && presence_->is_overdue()) write({}, {}, Visible::everywhere);
   if (machine_) {
     const auto read = machine_->read(
         0, [] {}, Duration{0});
     if (read || read.error().code == Errc::timeout) return;
     context_.log("warn", "table.restarted", topic_ + ": " + read.error().detail);
     machine_.reset();
+    ++restarts_;
   }
   connect();
 }
@@ -165,15 +181,18 @@ void Table::post_all() {
 
 // Returns false if the write must be posted again.
 bool Table::post(const Write& write) {
-  const auto answer = [this, done = write.done,
+  const auto answer = [this, serial = ++posted_,
                        visible = write.visible](const Result<Machine::Done>& outcome) {
-    --unanswered_;
+    const auto waiting = unanswered_.extract(serial);
+    const Done done = waiting ? std::move(waiting.mapped()) : nullptr;
     if (!done) return;
     if (!outcome) return done(outcome.error());
     if (outcome->result != write_done)
       return done(Error{Errc::expect_failed, "another write of the table came first"});
     if (visible == Visible::here) return done(outcome->version);
-    presence_->await(outcome->version, [done, version = outcome->version] { done(version); });
+    presence_->await(outcome->version, [done, version = outcome->version](const Result<void>& applied) {
+      done(applied ? Result<std::uint64_t>{version} : applied.error());
+    });
   };
   const auto later = context_.loop.here(answer);
   const Result<void> posted = machine_ ? machine_->post(bytes(write.operation), later)
@@ -181,7 +200,7 @@ bool Table::post(const Write& write) {
   if (!posted && posted.error().code == Errc::would_block &&
       std::chrono::steady_clock::now() < write.deadline)
     return false;
-  ++unanswered_;
+  unanswered_.emplace(posted_, write.done);
   if (!posted) later(Result<Machine::Done>{posted.error()});
   return true;
 }
