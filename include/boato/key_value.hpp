@@ -24,8 +24,8 @@ class KeyValue {
   [[nodiscard]] static Result<KeyValue> open(Peer& peer, std::string_view topic, bool create = true,
                                              Duration within = default_within);
 
-  // The key's newest event. It sees every write that had completed before the call, and reads the whole topic
-  // for that. Errors: no_such, no_quorum, timeout.
+  // The key's newest event. It sees every write that had completed before the call.
+  // Errors: no_such, no_quorum, timeout.
   [[nodiscard]] Result<Event> get(std::string_view key, Duration within = default_within) const;
   // Returns the new revision. With `expect`, it writes only if the key has this revision; 0 means that the
   // key is absent. Errors: expect_failed (Error::number is the key's revision), and those of Topic::publish

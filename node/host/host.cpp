@@ -7,6 +7,7 @@
 #include "node/host/config/key_print.hpp"
 #include "node/host/inspect/health_metrics.hpp"
 #include "node/host/inspect/routing_metrics.hpp"
+#include "node/host/keys/key_service.hpp"
 #include "node/host/storage/nodes_file.hpp"
 #include "node/host/topics/older_replicas.hpp"
 #include "node/util/units.hpp"
@@ -109,13 +110,15 @@ struct Host::Effects {
     }
   }
   void tell(const Delivery& delivery) const {
+    if (host.keys_->server().on_delivery(delivery)) return;
     if (!host.queues_->on_delivery(host.now_, delivery)) host.topics_->on_delivery(delivery);
   }
   void tell(const TopicNotice& notice) const {
+    if (host.keys_->server().on_notice(host.now_, notice)) return;
     if (!host.queues_->on_notice(notice)) host.topics_->on_notice(host.now_, notice);
   }
   void tell(const GapNotice& gap) const {
-    if (host.queues_->on_gap(gap)) return;
+    if (host.keys_->server().on_gap(gap) || host.queues_->on_gap(gap)) return;
     const std::uint64_t events = gap.last.raw() - gap.first.raw() + 1;
     host.log_->line(host.now_, LinkId{}, "gap.lost", {.level = "warn", .peer = &gap.publisher, .n = events});
     host.topics_->on_gap(gap);
@@ -221,6 +224,7 @@ Result<void> Host::start() {
   topics_ = std::make_unique<LocalTopics>(*common_, *core_, *log_, drops_);
   queues_ = std::make_unique<LocalQueues>(common_, *core_, *topics_, *log_, parts_.options.memory_max,
                                           [this](TopicTag tag) { return lacks_room(tag); });
+  keys_ = std::make_unique<KeyService>(*core_, parts_.options.memory_max / 2);
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
   device_.emplace(*common_, *core_, *network_, *log_);
@@ -436,6 +440,7 @@ void Host::turn() {
   queues_->run(now_);
   requests_->step(now_);
   reports_->step(now_);
+  keys_->step(now_);
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   access_->update(now_);
@@ -481,7 +486,8 @@ bool Host::lacks_room(TopicTag topic) const {
 void Host::route_direct() {
   for (const DirectMessage& message : core_->take_direct())
     if (!requests_->on_direct(now_, message) && !queues_->on_direct(now_, message) &&
-        !topics_->on_direct(now_, message) && !reports_->on_direct(now_, message))
+        !topics_->on_direct(now_, message) && !reports_->on_direct(now_, message) &&
+        !keys_->on_direct(now_, message))
       note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
 }
 
@@ -508,8 +514,9 @@ Result<void, Errc> Host::remove_topic(std::string_view name) {
 
 void Host::arm() {
   if (phase_ == Phase::ended) return;
-  const Time due = std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(),
-                             reports_->next_deadline(), calls_.next_deadline(), hand_over_at_});
+  const Time due =
+      std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(),
+                reports_->next_deadline(), keys_->next_deadline(), calls_.next_deadline(), hand_over_at_});
   if (armed_ <= due && armed_ > now_) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
   if (due != never) Loop::restart(timer_, due - now_);

@@ -45,6 +45,8 @@
 
 namespace boato {
 
+class KeyService;
+
 // What a peer is made from, all of it checked.
 struct HostParts {
   Options options;
@@ -88,6 +90,7 @@ class Host {
   [[nodiscard]] NodeReporter& reporter() { return *reporter_; }
   [[nodiscard]] ReportExchange& reports() { return *reports_; }
   [[nodiscard]] LocalRequests& requests() { return *requests_; }
+  [[nodiscard]] KeyService& keys() { return *keys_; }
   [[nodiscard]] const NetworkMonitor& monitor() const { return *monitor_; }
   [[nodiscard]] AccessKeeper& access() { return *access_; }
   [[nodiscard]] HostLog& log() { return *log_; }
@@ -170,6 +173,7 @@ class Host {
   std::unique_ptr<NodeReporter> reporter_;
   std::unique_ptr<ReportExchange> reports_;
   std::unique_ptr<LocalRequests> requests_;
+  std::unique_ptr<KeyService> keys_;
   std::unique_ptr<SeedList> seeds_;
   std::unique_ptr<OwnAddresses> own_addresses_;
   std::unique_ptr<Discovery> discovery_;  // null unless network.discover is set

@@ -99,6 +99,7 @@ void OrderLog::number_pending(const OrderEpoch& epoch, std::uint64_t entries, st
         e.group = next.group;
         // 516: judged here and now, by what is decided
         e.only_as = BOATO_MUTANT(516) && next.only_as == number_at(commit_ + 1) ? 0 : next.only_as;
+        if (resolver_ && e.only_as != 0) e.only_as = resolver_(e.stream, next);
       } else if (next.seq.raw() - e.first.raw() < e.count) {
         e.count = static_cast<std::uint32_t>(next.seq.raw() - e.first.raw());
       }
@@ -196,8 +197,11 @@ void OrderLog::cut(std::uint64_t from) {
     if (s.stream)
       change(*s.stream, [&](Stream& stream) {
         stream.numbered = s.before;
+        // A resolved number is valid only behind the entries that its leader saw.
+        const bool may_be_resolved = resolver_ && s.only_as != 0 && !s.refused;
         if (s.only_as != 0 || s.group.count != 0)
-          stream.conditions.insert(stream.conditions.begin(), {s.first, s.only_as, s.group});
+          stream.conditions.insert(stream.conditions.begin(),
+                                   {s.first, may_be_resolved ? UINT64_MAX : s.only_as, s.group});
       });
     if (s.stream && s.before == Seq{}) opened.push_back(s.stream->first.publisher);
     next_number_ = s.number;

@@ -44,6 +44,11 @@ class OrderLog {
   // Only for an empty log.
   void set_first_number(std::uint64_t number) { next_number_ = number; }
 
+  // Returns the number that the entry of a conditional event demands. It may depend on the whole log.
+  using ConditionResolver = std::function<std::uint64_t(const StreamKey&, const wire::Condition&)>;
+  // If one voter of a topic changes conditions, all need a resolver before they get entries.
+  void set_resolver(ConditionResolver resolver) { resolver_ = std::move(resolver); }
+
   // Payload of one stream is held from `first` to `upto`, without a hole. `conditions`: of its events, by
   // rising seq, those that are new here at least. False: no room for the stream.
   bool hold(const StreamKey& stream, Seq first, Seq upto, std::span<const wire::Condition> conditions = {});
@@ -183,6 +188,7 @@ class OrderLog {
   Ring<Named*> queue_;             // at least those, each once
   Ring<Slot> slots_;
   ProducerTable producers_;
+  ConditionResolver resolver_;
   Incarnation horizon_;
   LogState base_;  // without its streams and producers
   std::vector<Seated> seats_;

@@ -52,6 +52,7 @@ class OrderVoter {
   [[nodiscard]] std::uint32_t genesis() const { return context_.genesis; }
   // All voters of a topic need the same number, before they recover or receive anything.
   void set_first_number(std::uint64_t number) { log_.set_first_number(number); }
+  void set_resolver(OrderLog::ConditionResolver resolver) { log_.set_resolver(std::move(resolver)); }
   // A voter that may have lost a log neither creates a new one nor votes for that. Only a recovery does.
   void set_may_create_log(bool may) { context_.may_create_log = may; }
   [[nodiscard]] bool has_lost_log() const { return !context_.may_create_log && slots_.active().empty(); }

@@ -18,7 +18,8 @@ enum class Service : std::uint8_t {
   last_values = 5,
   pacing = 6,
   cursors = 7,
-  reports = 8
+  reports = 8,
+  keys = 9
 };
 
 // The body belongs to the service. The link authenticates the sender, so nothing is signed.

@@ -24,6 +24,7 @@ enum EventFlags : std::uint32_t {
   event_for_some = 1,        // it has a target
   event_with_condition = 2,  // it has a condition (condition.hpp)
   event_with_topic = 4,      // it says of which topic it is (event_topic.hpp)
+  event_expects_key = 8,     // Events with other keys need not break its condition.
 };
 
 inline constexpr std::size_t target_keys_max = 3;

@@ -276,7 +276,8 @@ Result<Seq, Errc> send_or_queue(TopicHandle& topic, const wire::EventView& event
 
 Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
                             const PublishOptions& options, bool wait, std::optional<Bytes> target = {},
-                            std::size_t envelope_bytes = 0, const wire::EventView* old = nullptr) {
+                            std::size_t envelope_bytes = 0, const wire::EventView* old = nullptr,
+                            std::uint32_t flags = 0) {
   if (auto error = check_publishing(handle, payload.size(), options, envelope_bytes))
     return std::move(*error);
   if (!target && is_compacted(handle->contract()))
@@ -284,6 +285,7 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   Encoded room;
   wire::EventView event = event_with(payload, options);
   if (old) event = {old->time_us, old->expiry_us, 0, {}, {}, payload};
+  event.flags = flags;
   const wire::EventGroup group = group_of(options.producer, options.producer.name.empty() ? 0 : 1);
   if (auto error = encode(*handle, options, room, target, group, event)) return std::move(*error);
   const std::size_t size = wire::BatchBuilder::event_bytes(event);
@@ -522,6 +524,12 @@ Result<Publication> TopicAccess::put(const std::shared_ptr<TopicHandle>& queue, 
 Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,
                                          Bytes target) {
   return boato::publish(current(topic.handle_), payload, options, true, target);
+}
+
+Result<Publication> TopicAccess::publish_for_key(const Topic& topic, Bytes payload,
+                                                 const PublishOptions& options) {
+  return boato::publish(current(topic.handle_), payload, options, true, {}, 0, nullptr,
+                        options.expect ? std::uint32_t{wire::event_expects_key} : 0);
 }
 
 Result<Publication> TopicAccess::try_publish(const Topic& topic, Bytes payload, const PublishOptions& options,

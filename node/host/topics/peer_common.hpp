@@ -100,6 +100,9 @@ struct TopicAccess {
   // The same with the payload, the time and the expiry of `old`.
   static Result<Publication> republish(const Topic& topic, const wire::EventView& old,
                                        const PublishOptions& options, Bytes target);
+  // Events with other keys need not break PublishOptions::expect.
+  static Result<Publication> publish_for_key(const Topic& topic, Bytes payload,
+                                             const PublishOptions& options);
   // Into the topic of a queue. The payload may exceed its limit by the envelope. `verdicts` may be null.
   static Result<Publication> put(const std::shared_ptr<TopicHandle>& queue, Bytes payload,
                                  const PublishOptions& options, bool wait, std::size_t envelope_bytes,

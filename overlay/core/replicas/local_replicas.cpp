@@ -32,6 +32,15 @@ std::optional<ReplicaStanding> LocalReplicas::standing(TopicTag tag) const {
   return standing;
 }
 
+std::optional<VoterLogEnd> LocalReplicas::log_end(TopicTag tag) const {
+  const TopicState* topic = topics_.find(tag);
+  const OrderVoter* voter = topic && topic->replica() ? topic->voter() : nullptr;
+  if (!voter || !voter->has_committed_slot() || topic->replication->lost || voter->view().forked)
+    return std::nullopt;
+  const Seats& newest = *voter->newest_configuration();
+  return VoterLogEnd{newest.number, newest.generation, voter->log().number_at(voter->log().tail() + 1) - 1};
+}
+
 std::vector<PeerId> LocalReplicas::possibly_running(TopicTag tag) const {
   std::vector<PeerId> peers;
   if (const TopicState* topic = topics_.find(tag); topic && topic->replication)
@@ -49,17 +58,17 @@ std::uint64_t LocalReplicas::events_on_disk(TopicTag tag) const {
   return events;
 }
 
-void LocalReplicas::read(TopicTag tag, const StreamSpan& span) {
+void LocalReplicas::read(TopicTag tag, const StreamSpan& span, ReaderId as) {
   const TopicState* topic = topics_.find(tag);
   if (!topic || !topic->replica()) return;
-  if (topic->on_disk()) return peer_.fx.read({{}, tag, topic->id, reader, {span}});
-  StoredEvents& answer = answers_.emplace_back(StoredEvents{tag, span, {}});
+  if (topic->on_disk()) return peer_.fx.read({{}, tag, topic->id, as, {span}});
+  StoredEvents& answer = (as == reader ? answers_ : values_).emplace_back(StoredEvents{tag, span, {}});
   storage_.memory().read(topic->id, {span.publisher, span.incarnation}, {next(span.from), span.upto},
                          answer.batches);
 }
 
 void LocalReplicas::on_read(const ReadWish& wish, const ReadAnswer& answer) {
-  answers_.push_back({wish.topic, wish.ranges.front(), answer.batches});
+  (wish.reader == reader ? answers_ : values_).push_back({wish.topic, wish.ranges.front(), answer.batches});
 }
 
 }  // namespace boato

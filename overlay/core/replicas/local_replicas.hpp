@@ -23,6 +23,11 @@ struct ReplicaStanding {
   std::uint64_t generation = 0, number = 0;  // the newest sequence number that it has seen announced
 };
 
+// The end of a voter's log, with the entries that are not committed yet.
+struct VoterLogEnd {
+  std::uint64_t configuration = 0, generation = 0, number = 0;
+};
+
 struct StoredEvents {
   TopicTag topic;
   StreamSpan asked;
@@ -31,7 +36,7 @@ struct StoredEvents {
 
 class LocalReplicas {
  public:
-  static constexpr ReaderId reader{0xfffffff0};
+  static constexpr ReaderId reader{0xfffffff0}, value_reader{0xfffffff1};
 
   LocalReplicas(PeerContext& peer, const TopicTable& topics, const ReplicaStorage& storage)
       : peer_{peer}, topics_{topics}, storage_{storage} {}
@@ -40,21 +45,25 @@ class LocalReplicas {
   [[nodiscard]] std::vector<TopicTag> take_opened(std::string_view prefix);
   [[nodiscard]] bool has_opened() const;
   [[nodiscard]] std::optional<ReplicaStanding> standing(TopicTag tag) const;
+  // Empty unless this peer is a voter whose vote counts.
+  [[nodiscard]] std::optional<VoterLogEnd> log_end(TopicTag tag) const;
   // The replicas of the topic that are not known to have ended.
   [[nodiscard]] std::vector<PeerId> possibly_running(TopicTag tag) const;
   [[nodiscard]] std::uint64_t events_on_disk(TopicTag tag) const;
 
   // take() returns the answer later. There is none if the topic closes or the store fails first.
-  void read(TopicTag tag, const StreamSpan& span);
+  void read(TopicTag tag, const StreamSpan& span, ReaderId as = reader);
   void on_read(const ReadWish& wish, const ReadAnswer& answer);
   [[nodiscard]] std::vector<StoredEvents> take() { return std::exchange(answers_, {}); }
   [[nodiscard]] bool pending() const { return !answers_.empty(); }
+  // The answers to the reads of `value_reader`.
+  [[nodiscard]] std::vector<StoredEvents> take_values() { return std::exchange(values_, {}); }
 
  private:
   PeerContext& peer_;
   const TopicTable& topics_;
   const ReplicaStorage& storage_;
-  std::vector<StoredEvents> answers_;
+  std::vector<StoredEvents> answers_, values_;
 };
 
 }  // namespace boato

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/keys/key_index.hpp"
+
+#include "overlay/link/sodium.hpp"
+#include "overlay/wire/attributes.hpp"
+#include "overlay/wire/target.hpp"
+
+#include <algorithm>
+#include <array>
+
+namespace boato {
+
+KeyIndex::KeyHash KeyIndex::hash_of(Bytes key) {
+  const Digest digest = fast_crypto().hash(personal("boato/1 key"), std::array{key});
+  return {get_be<std::uint64_t>(view(digest).data()), get_be<std::uint64_t>(view(digest).data() + 8)};
+}
+
+void KeyIndex::on_events(const Delivery& delivery) {
+  // A later generation has assigned these numbers again.
+  if (delivery.number <= position_) locations_.clear();
+  if (delivery.number != position_ + 1) missing_upto_ = delivery.number - 1;
+  position_ = delivery.number + delivery.count - 1;
+
+  const wire::BatchView batch = wire::view_of(delivery.batch.bytes());
+  const StreamKey& stream =
+      streams_.insert_or_assign({batch.publisher, batch.incarnation}, position_).first->first;
+  wire::EventCursor events{batch.events};
+  wire::EventView event;
+  for (std::uint64_t i = 0, number = delivery.number; number <= position_ && events.next(event); ++i) {
+    if (i < delivery.index) continue;
+    add(event, {number, number, &stream, Seq{batch.first.raw() + i}});
+    ++number;
+  }
+}
+
+void KeyIndex::on_gap(const GapNotice& gap) {
+  position_ = std::max(position_, gap.last.raw());
+  if (gap.reason != GapReason::repeated) missing_upto_ = position_;
+}
+
+void KeyIndex::add(const wire::EventView& event, const Location& location) {
+  wire::EventExt ext;
+  if (!wire::decode_ext(event.ext, ext)) return;
+  if ((event.flags & wire::event_for_some) == 0) {
+    locations_[hash_of(ext.key)] = location;
+  } else if (ext.content_type == compacted_part_type) {
+    if (const auto part = CompactedPart::decode(event.payload)) add_survivors(*part, location);
+  }
+  if (ext.keep_from == 0 || ext.keep_from > location.number) return;
+  std::erase_if(locations_, [&](const auto& entry) { return entry.second.number < ext.keep_from; });
+  std::erase_if(streams_, [&](const auto& entry) { return entry.second < ext.keep_from; });
+  if (ext.keep_from > missing_upto_) missing_upto_ = 0;
+}
+
+void KeyIndex::add_survivors(const CompactedPart& part, Location location) {
+  for (const CompactedPart::Survivor& survivor : part.survivors) {
+    wire::EventView event;
+    wire::EventExt ext;
+    if (survivor.number >= location.number || !wire::EventCursor{survivor.event}.next(event) ||
+        !wire::decode_ext(event.ext, ext))
+      continue;
+    location.revision = survivor.number;
+    if (Location& known = locations_[hash_of(ext.key)]; known.revision <= survivor.number) known = location;
+  }
+}
+
+const KeyIndex::Location* KeyIndex::find(Bytes key) const {
+  const auto found = locations_.find(hash_of(key));
+  return found == locations_.end() ? nullptr : &found->second;
+}
+
+std::optional<CompactedPart::Survivor> KeyIndex::extract(const Location& location, Bytes batch) {
+  const auto parsed = wire::parse_batch(batch, wire::payload_bytes_limit);
+  if (!parsed || StreamKey{parsed->publisher, parsed->incarnation} != *location.stream ||
+      !SeqRange{parsed->first, parsed->last()}.holds(location.seq))
+    return std::nullopt;
+  Bytes rest = parsed->events;
+  for (Seq seq = parsed->first; seq < location.seq; seq = next(seq))
+    rest = rest.subspan(wire::event_bytes(rest));
+  if (location.revision == location.number)
+    return CompactedPart::Survivor{location.revision,
+                                   {parsed->publisher, parsed->incarnation.raw(), location.seq.raw()},
+                                   rest.first(wire::event_bytes(rest))};
+  wire::EventView event;
+  const auto part = wire::EventCursor{rest}.next(event) ? CompactedPart::decode(event.payload) : std::nullopt;
+  if (!part) return std::nullopt;
+  const auto found = std::ranges::find(part->survivors, location.revision, &CompactedPart::Survivor::number);
+  return found == part->survivors.end() ? std::nullopt : std::optional{*found};
+}
+
+}  // namespace boato
