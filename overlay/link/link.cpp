@@ -199,7 +199,13 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
   FairQueue& queue = out_[index(flow)];
   const TopicTag topic = topic_of_frame(flow, envelope);
   const TopicTag share = interleaves_ && may_overtake(flow, envelope) ? topic : TopicTag{};
-  const auto too_much = [&] { return !queue.has_room(share, size, limits_.queued_bytes_max[index(flow)]); };
+  ListRoom& lists = list_room_[index(flow)];
+  if (lists.bytes() > 0) lists.update(queue.bytes());
+  const auto too_much = [&] {
+    if ((flow == Flow::control || flow == Flow::repair) && ListRoom::is_page(envelope))
+      return !lists.add_page(size);
+    return !queue.has_room(share, size, limits_.queued_bytes_max[index(flow)] + lists.bytes());
+  };
   // Milliseconds of this link's life, from 1; 0 = no stamp.
   const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(now - created_).count();
   const auto stamp = now > created_ ? static_cast<std::uint32_t>(age + 1) : 0;

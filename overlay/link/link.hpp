@@ -19,6 +19,7 @@
 #include "overlay/link/frame_buffer.hpp"
 #include "overlay/link/handshake.hpp"
 #include "overlay/link/link_config.hpp"
+#include "overlay/link/list_room.hpp"
 #include "overlay/link/record_cipher.hpp"
 #include "overlay/link/transfer_meter.hpp"
 
@@ -147,6 +148,7 @@ class Link {
   Time partial_record_since_ = never;
 
   std::array<FairQueue, flows> out_;
+  std::array<ListRoom, flows> list_room_;
   TransferMeter meter_;
   FlowTurns turns_;
   LinkCounters counters_;

@@ -113,9 +113,9 @@ void PastReader::ask_values(Time now, Effects& fx) {
 // What came live before its turn is most likely still here.
 void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
                             Effects& fx) {
-  if (open_ == 0) return;
   std::size_t bytes = 0;
-  for (Track& t : tracks_) {
+  for (Track* open : next_open(now)) {
+    Track& t = *open;
     if (t.want <= t.done || t.due > now || t.after) continue;
     const auto index = streams.find(t.tag);
     if (!index) continue;
@@ -137,10 +137,11 @@ void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, 
 }
 
 void PastReader::give_up(Time now, Effects& fx) {
-  if (open_ == 0 || (asked_ && is_answer_arriving(context_.links, *asked_))) return;
+  if (open_.empty() || (asked_ && is_answer_arriving(context_.links, *asked_))) return;
   // The answers of all replicas lead to a verdict sooner.
   const Duration patience = context_.config.unsure_after * (reachable() == context_.set.size() ? 3 : 1);
-  for (Track& t : tracks_) {
+  for (Track* open : next_open(now)) {
+    Track& t = *open;
     if (t.want <= t.done || t.after) continue;
     const bool is_final =
         t.done < t.searched || (t.done < t.mark && t.absent_at.count() == context_.set.size());
@@ -175,8 +176,8 @@ void PastReader::ask(Time now, Effects& fx) {
   SpanWriter writer{room};
   asked_due_ = now + rng_.jitter(context_.config.again_after);
   std::size_t count = 0;
-  for (Track& t : tracks_) {
-    if (open_ == 0) break;
+  for (Track* open : next_open(now)) {
+    Track& t = *open;
     if (t.want <= t.done || t.after) continue;
     if (t.due > now || count >= context_.config.spans_max) {
       wake(std::max(t.due, now + std::chrono::milliseconds{1}));

@@ -386,9 +386,16 @@ std::map<StreamTag, SeqRange> CatchUp::stubborn_holes() const {
 
 CatchUp::Progress CatchUp::progress() const {
   Progress sum;
+  // It is called often. A replica that lacks so many streams is behind in any case, and estimates the rest.
+  constexpr std::size_t counted_holes_max = 1024;
+  std::size_t holes = 0;
   const auto linked = needs_.empty() ? std::vector<const LinkInfo*>{} : sources_.linked();
   for (const auto& entry : needs_) {
     const Need& need = entry.second;
+    if (holes >= counted_holes_max) {
+      sum.missing += need.upto.raw() - std::min(need.upto, need.frontier).raw();
+      continue;
+    }
     if (is_met(entry.first, need)) continue;
     const KeptStream& kept = stored(entry.first);
     for (const SeqRange& run : kept.damaged)
@@ -403,6 +410,7 @@ CatchUp::Progress CatchUp::progress() const {
     if (may_come || need.is_refused)
       kept.stored.each_hole({Seq{1}, need.upto}, [&](SeqRange hole) {
         sum.missing += hole.count();
+        ++holes;
         return true;
       });
   }

@@ -333,7 +333,7 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
   if (read_ && next_ > past_ && !came && now >= eager_until_ &&
       now - waits_since_ < context_.config.hole_wait)
     return wake(waits_since_ + context_.config.hole_wait);
-  std::size_t unnamed = 0;
+  std::size_t unnamed = 0, left_out = 0;
   spans_.clear();
   std::size_t looked_at = context_.config.runs_asked * (1 + (window_.bytes() >> 20));
   // One stream may have filled the buffer. The others must not need a round trip for each run then.
@@ -361,6 +361,8 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
       same->upto = run.last();
     else if (spans_.size() < context_.config.spans_max)
       spans_.push_back({source.key->publisher, source.key->incarnation, Seq{from.raw() - 1}, run.last()});
+    else if (++left_out == context_.config.spans_max)
+      break;
   }
   if (asks_front_ && !spans_.empty()) spans_.front().upto = missing_front().last;
   answer_is_empty_ = true;
@@ -442,6 +444,7 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastTell& te
     if (sources_.size() >= context_.config.streams_max) break;
     name({s.publisher, s.incarnation}, s.from);
   }
+  if (asked_ == from.id) asked_until_ = now + 2 * context_.config.again_after;
   if (!tell.more && asked_ == from.id) {
     asked_.reset();
     const bool named = !runs_.empty() && sources_[runs_.front().stream].key;

@@ -20,11 +20,18 @@ Seq before(Seq seq) { return Seq{seq.raw() - 1}; }
 // --- streams
 
 PastReader::Track* PastReader::find(const StreamKey& key) {
-  if (last_ < tracks_.size() && tracks_[last_].key == key) return &tracks_[last_];
-  const auto at = std::ranges::lower_bound(tracks_, key, {}, &Track::key);
-  if (at == tracks_.end() || at->key != key) return nullptr;
-  last_ = static_cast<std::size_t>(at - tracks_.begin());
-  return &*at;
+  const auto at = tracks_.find(key);
+  return at == tracks_.end() ? nullptr : &at->second;
+}
+
+std::vector<PastReader::Track*> PastReader::next_open(Time now) const {
+  std::vector<Track*> tracks;
+  std::size_t due = 0;
+  for (const auto& [key, track] : open_) {
+    tracks.push_back(track);
+    if (track->due <= now && !track->after && ++due > 4 * context_.config.spans_max) break;
+  }
+  return tracks;
 }
 
 // Null: no room.
@@ -33,20 +40,19 @@ PastReader::Track* PastReader::make(Time now, const StreamKey& key, Seq start) {
   Track fresh;
   fresh.key = key;
   fresh.tag = wire::stream_tag(*context_.self.crypto, context_.topic, key.publisher, key.incarnation);
-  const auto met = std::ranges::find(unnamed_, fresh.tag, &Unnamed::tag);
+  const auto met = unnamed_.find(fresh.tag);
   // What the topic had when the reader began is before `now`, whoever keeps it by then.
-  if (met != unnamed_.end() && begins_now()) start = std::max(start, met->upto);
+  if (met != unnamed_.end() && begins_now()) start = std::max(start, met->second.upto);
   fresh.start = fresh.done = fresh.want = fresh.known = start;
-  const auto at = tracks_.insert(std::ranges::lower_bound(tracks_, key, {}, &Track::key), fresh);
-  last_ = static_cast<std::size_t>(at - tracks_.begin());
+  Track* const at = &tracks_.emplace(key, fresh).first->second;
   if (context_.causal) names_.emplace(fresh.tag, key);
   strange_.erase(fresh.tag);
   if (met != unnamed_.end()) {
-    mark(*at, met->upto);
-    know(now, *at, met->upto);
+    mark(*at, met->second.upto);
+    know(now, *at, met->second.upto);
     unnamed_.erase(met);
   }
-  return &*at;
+  return at;
 }
 
 // The past reaches up to here.
@@ -68,7 +74,7 @@ void PastReader::want(Time now, Track& t, Seq upto, Duration after) {
   const bool was = t.want > t.done;
   t.want = upto;
   if (t.want <= t.done || was) return;
-  ++open_;
+  open_.emplace(t.key, &t);
   t.since = now;
   t.due = now + after;
   wake(t.due);
@@ -89,7 +95,7 @@ void PastReader::pass(Time now, Track& t, Seq upto) {
     t.since = t.due = now;
     return wake(now + soon);
   }
-  --open_;
+  open_.erase(t.key);
   t.since = t.due = never;
 }
 
@@ -217,17 +223,17 @@ void PastReader::begin(Time now, const StreamSet& known) {
   begun_ = true;
   began_ = now;
   if (bounded_) {
-    for (Track& t : tracks_) know(now, t, t.mark);
+    for (auto& [key, t] : tracks_) know(now, t, t.mark);
     return;
   }
   known.each([&](StreamIndex, const Stream& s) {
-    if (s.highest() > Seq{}) unnamed_.push_back({s.tag(), s.highest(), s.key(), s.named()});
+    if (s.highest() > Seq{}) unnamed_[s.tag()] = {s.highest(), s.key(), s.named()};
   });
-  for (Track& t : tracks_) {
-    const auto met = std::ranges::lower_bound(unnamed_, t.tag, {}, &Unnamed::tag);
-    if (met == unnamed_.end() || met->tag != t.tag) continue;
-    mark(t, met->upto);
-    know(now, t, met->upto);
+  for (auto& [key, t] : tracks_) {
+    const auto met = unnamed_.find(t.tag);
+    if (met == unnamed_.end()) continue;
+    mark(t, met->second.upto);
+    know(now, t, met->second.upto);
     unnamed_.erase(met);
   }
   wake(now);
@@ -236,8 +242,7 @@ void PastReader::begin(Time now, const StreamSet& known) {
 void PastReader::set_room(Time now, bool room) {
   if (std::exchange(room_, room) == room) return;
   if (!room) return window_.on_backpressure();
-  for (Track& t : tracks_)
-    if (t.want > t.done) t.since = t.due = now;
+  for (const auto& [key, t] : open_) t->since = t->due = now;
   wake(now);
 }
 
@@ -258,7 +263,7 @@ bool PastReader::is_owed_whole(const StreamKey& key) const {
   if (!starts_fixed_ || start_.kind == PastKind::beginning) return false;
   const StreamTag tag =
       wire::stream_tag(*context_.self.crypto, context_.topic, key.publisher, key.incarnation);
-  return std::ranges::find(unnamed_, tag, &Unnamed::tag) == unnamed_.end();
+  return !unnamed_.contains(tag);
 }
 
 bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx) {
@@ -275,6 +280,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, 
   else
     gathered_.add(from.peer, spans_, !tell.more);
   if (!tell.more) voters_[*voter].told = true;
+  if (tell.more) voters_[*voter].ask_at = now + context_.config.again_after;
   merge_starts(now, fx);
   starts_fixed_ = starts_fixed_ || knows_starts();
   settle_early(now);
@@ -326,9 +332,9 @@ void PastReader::settle_early(Time now) {
   });
   if (!knows_starts()) return;
   // What the topic has, and no replica: its events are on their way there, or with us.
-  for (std::size_t i = 0; i < unnamed_.size();) {
-    const Unnamed met = unnamed_[i];
-    if (!met.named || !make(now, met.key, Seq{})) ++i;  // else it was taken out
+  for (auto at = unnamed_.begin(); at != unnamed_.end();) {
+    const Unnamed met = (at++)->second;
+    if (met.named) make(now, met.key, Seq{});  // This erases the entry.
   }
 }
 
@@ -417,8 +423,9 @@ void PastReader::answered(Time now, const LinkInfo& from, const wire::PastGive& 
     if (!more) end_place(now);
   }
   // Those the answer had no room for are asked for again at once; what was not there, of another replica.
-  for (Track& t : tracks_) {
-    if (open_ == 0 || t.due != asked_due_) continue;
+  for (Track* open : next_open(now)) {
+    Track& t = *open;
+    if (t.due != asked_due_) continue;
     t.due = more ? now
                  : now + std::clamp((now - t.since) / 8, context_.config.hole_wait,
                                     2 * context_.config.unsure_after);
@@ -443,7 +450,7 @@ void PastReader::ask_anew(Time now) {
   gathered_.clear();
   furthest_.reset();
   voters_ = {};
-  for (Track& t : tracks_) t.absent_at.reset();
+  for (auto& [key, t] : tracks_) t.absent_at.reset();
   main_.reset();
   asked_.reset();
   values_of_.reset();
@@ -455,27 +462,25 @@ void PastReader::ask_anew(Time now) {
 // One replica's order of arrival is followed no more: what is missing is asked for by streams.
 void PastReader::end_place(Time now) {
   if (std::exchange(place_, 0) == 0) return;
-  for (Track& t : tracks_) want(now, t, t.known, Duration{0});
+  for (auto& [key, t] : tracks_) want(now, t, t.known, Duration{0});
 }
 
 std::vector<StreamSpan> PastReader::starts() const {
   std::vector<StreamSpan> starts;
-  for (const Track& t : tracks_)
+  for (const auto& [key, t] : tracks_)
     if (t.start > Seq{}) starts.push_back({t.key.publisher, t.key.incarnation, {}, t.start});
   return starts;
 }
 
 std::uint64_t PastReader::behind() const {
   std::uint64_t sum = 0;
-  for (const Track& t : tracks_) sum += t.known.raw() - t.done.raw();
+  for (const auto& [key, t] : tracks_) sum += t.known.raw() - t.done.raw();
   return sum;
 }
 
 void PastReader::check_invariants() const {
   std::size_t behind = 0, open = 0;
-  for (std::size_t i = 0; i < tracks_.size(); ++i) {
-    const Track& t = tracks_[i];
-    BOATO_CHECK(i == 0 || tracks_[i - 1].key < t.key);
+  for (const auto& [key, t] : tracks_) {
     BOATO_CHECK(t.start <= t.done && t.done <= t.want && t.want <= t.known);
     BOATO_CHECK(t.ahead == Seq{} || t.ahead > next(t.done));
     BOATO_CHECK((t.want > t.done) == (t.due != never));
@@ -483,7 +488,7 @@ void PastReader::check_invariants() const {
     open += t.want > t.done;
     BOATO_CHECK(t.after.has_value() == waiting_.contains(t.tag));
   }
-  BOATO_CHECK(behind == behind_ && open == open_);
+  BOATO_CHECK(behind == behind_ && open == open_.size());
   BOATO_CHECK(open == 0 || !begun_ || !room_ || due_ != never);
 }
 

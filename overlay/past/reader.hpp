@@ -115,6 +115,8 @@ class PastReader {
   [[nodiscard]] Seq limited(const Track& t, Seq upto) const {
     return bounded_ ? std::min(upto, t.mark) : upto;
   }
+  // The first tracks with a hole, up to a few requests' worth of those that are due. This bounds a step.
+  [[nodiscard]] std::vector<Track*> next_open(Time now) const;
   void know(Time now, Track& t, Seq upto);
   void mark(Track& t, Seq upto);
   void want(Time now, Track& t, Seq upto, Duration after);
@@ -169,10 +171,9 @@ class PastReader {
   const ReaderId id_;
   PastStart start_;
   Rng rng_;
-  std::vector<Track> tracks_;  // by key
-  std::size_t last_ = 0;       // found last
-  std::size_t behind_ = 0;     // tracks whose past is not handed out
-  std::size_t open_ = 0;       // tracks with a hole that is wanted
+  std::map<StreamKey, Track> tracks_;
+  std::size_t behind_ = 0;            // tracks whose past is not handed out
+  std::map<StreamKey, Track*> open_;  // tracks with a hole that is wanted
   // Causal order only, by stream.
   std::map<StreamTag, StreamKey> names_;         // of tracks_
   std::set<StreamTag> waiting_;                  // those with an `after`
@@ -185,12 +186,11 @@ class PastReader {
   bool lacks_stream_ = false;  // A stream in strange_ is lost, and its gap is not reported yet.
   // Streams that the topic knows and no replica has named yet, by rising tag.
   struct Unnamed {
-    StreamTag tag;
     Seq upto;
     StreamKey key;
     bool named = false;  // the topic knows its key
   };
-  std::vector<Unnamed> unnamed_;
+  std::map<StreamTag, Unnamed> unnamed_;
   std::vector<StreamSpan> early_;  // live events of streams that nobody has named yet
   StartAnswers gathered_{context_.config.streams_max};
   std::vector<StreamSpan> spans_;

@@ -11,6 +11,7 @@ namespace boato {
 namespace {
 
 constexpr Duration transfer_poll_interval = std::chrono::milliseconds{50};
+constexpr std::size_t unmet_targets_polled = 256;
 
 }  // namespace
 
@@ -38,6 +39,7 @@ bool StateTransfer::on(Time now, const LinkInfo& from, const wire::PastTell& tel
     context_.catch_up.want(now, tag, key, span.upto);
     context_.catch_up.on_floor(now, tag, span.from);
   }
+  if (tell.more) ask_at_ = now + context_.config.again_after;
   if (!tell.more) witnesses_.add(from.peer, state);
   context_.catch_up.set_former_replicas(witnesses_.sources());
   if (8 * stored < named && !std::exchange(has_begun_, true)) context_.catch_up.copy_in_order();
@@ -71,9 +73,12 @@ void StateTransfer::on_deadline(Time now, Effects& fx) {
     return;
   }
   const std::vector<PeerId> sources = witnesses_.sources();
-  std::erase_if(targets_, [&](const auto& target) {
-    return context_.catch_up.has_all_of(sources, target.first, target.second);
-  });
+  std::size_t unmet = 0;
+  for (auto at = targets_.begin(); at != targets_.end() && unmet < unmet_targets_polled;) {
+    const bool is_met = context_.catch_up.has_all_of(sources, at->first, at->second);
+    unmet += is_met ? 0 : 1;
+    at = is_met ? targets_.erase(at) : std::next(at);
+  }
   done_ = targets_.empty();
   due_ = done_ ? never : now + std::max(pause(now) / 4, transfer_poll_interval);
 }

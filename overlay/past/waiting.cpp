@@ -91,7 +91,7 @@ void PastReader::end_wait(Time now, Track& t) {
 // Those whose wait ends by time alone.
 void PastReader::look_after_waiting(Time now, Effects& fx) {
   if (waiting_.empty()) return;
-  for (Track& t : tracks_) {
+  for (auto& [key, t] : tracks_) {
     if (!t.after) continue;
     const bool over = had_turn(now, *t.after);
     if (!over && !hopeless(now, t)) continue;

@@ -47,7 +47,9 @@ struct SequencerConfig {
   // Of each publisher the log remembers so many of its last starts; events of older ones get no number any
   // more. The same at all voters, since it decides what the log may hold.
   std::size_t starts_max = 16;
-  std::size_t streams_max = 16384;  // x 150 B; replicas refuse the events of further ones
+  // Replicas refuse the events of further streams. Each takes 150 B.
+  std::size_t streams_max = 16384;
+  std::size_t disk_streams_max = 131'072;  // It applies on disk, if all voters have wire::flag_indexes.
 };
 
 }  // namespace boato

@@ -56,7 +56,7 @@ bool OrderLog::hold(const StreamKey& key, Seq first, Seq upto, std::span<const w
   auto at = streams_.find(key);
   if (at == streams_.end()) {
     if (crowded() && is_over(key)) return true;
-    if (streams_.size() >= 2 * streams_max_) return false;
+    if (streams_.size() >= 2 * capacity_) return false;
     at = streams_.emplace(key, Stream{std::max(first, Seq{1}), {}, {}}).first;
   }
   if (upto <= at->second.held) return true;
@@ -159,7 +159,7 @@ bool OrderLog::follows(const Entry& e) const {
   if (e.only_as != 0 && (e.count != 1 || e.group.count != 0)) return false;
   const auto at = streams_.find(e.stream);
   if (at != streams_.end() && at->second.known()) return e.first == next(at->second.numbered);
-  return !is_over(e.stream) && streams_.size() < 4 * streams_max_;  // no honest holder makes more
+  return !is_over(e.stream) && streams_.size() < 4 * capacity_;  // no honest holder makes more
 }
 
 void OrderLog::append(const Entry& e) {

@@ -38,8 +38,9 @@ struct LogState {
 
 class OrderLog {
  public:
-  OrderLog(std::size_t streams_max, std::size_t starts_max)
-      : streams_max_{streams_max}, starts_max_{starts_max} {}
+  // The owner may admit up to `capacity` streams, even if has_room_for() is false.
+  OrderLog(std::size_t streams_max, std::size_t starts_max, std::size_t capacity = 0)
+      : streams_max_{streams_max}, starts_max_{starts_max}, capacity_{std::max(capacity, streams_max)} {}
 
   // Only for an empty log.
   void set_first_number(std::uint64_t number) { next_number_ = number; }
@@ -181,7 +182,7 @@ class OrderLog {
   void forget(const PeerId& publisher);
   void look_again(const PeerId& publisher);
 
-  const std::size_t streams_max_, starts_max_;
+  const std::size_t streams_max_, starts_max_, capacity_;
   std::map<StreamKey, Stream> streams_;
   std::vector<Named*> forgotten_;  // by rising entry
   std::size_t pending_ = 0;        // streams with events that have no number

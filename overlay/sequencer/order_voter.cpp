@@ -13,7 +13,7 @@ OrderVoter::OrderVoter(const SequencerConfig& config, wire::ReplicaSet voters, c
                        const LinkTable& links, TopicTag topic, Rng rng, std::uint64_t number)
     : context_{config, self, links, topic},
       rng_{rng},
-      log_{config.streams_max, config.starts_max},
+      log_{config.streams_max, config.starts_max, config.disk ? config.disk_streams_max : 0},
       timer_{context_.config, rng_},
       slots_{context_, log_, timer_, std::move(voters), number},
       epoch_{log_, timer_, slots_},

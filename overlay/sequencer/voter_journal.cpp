@@ -136,7 +136,6 @@ void VoterJournal::write_changes() {
     // The runs that the owner has not consumed stay entries, so that it gets them again after a restart.
     put_snapshot(log_.state(committer_.snapshot_lsn()), record.bytes);
     put_entries(committer_.snapshot_lsn(), record.bytes);
-    bytes_since_snapshot_ = 0;
   } else if (needs_entries) {
     put_entries(unchanged_upto, record.bytes);
   } else {
@@ -149,7 +148,7 @@ void VoterJournal::write_changes() {
       unsynced_[i].tail = std::min(unsynced_[i].tail, unchanged_upto);
   }
   is_new_ = needs_snapshot_ = needs_commit_ = false;
-  bytes_since_snapshot_ += record.bytes.size();
+  bytes_since_snapshot_ = record.anew ? 0 : bytes_since_snapshot_ + record.bytes.size();
   written_promise_ = epoch_.promised();
   log_.saved();
   unsynced_.push_back({record.mark, written_promise_, log_.tail()});

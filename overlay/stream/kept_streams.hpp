@@ -9,6 +9,9 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <map>
+#include <ranges>
+#include <set>
 #include <vector>
 
 namespace boato {
@@ -60,21 +63,33 @@ struct KeptStream {
 class KeptStreams {
  public:
   [[nodiscard]] KeptStream* find(StreamTag tag) {
-    const auto at = std::ranges::lower_bound(streams_, tag, {}, &KeptStream::tag);
-    return at != streams_.end() && at->tag == tag ? &*at : nullptr;
+    const auto at = streams_.find(tag);
+    return at == streams_.end() ? nullptr : &at->second;
   }
   [[nodiscard]] const KeptStream* find(StreamTag tag) const {
-    const auto at = std::ranges::lower_bound(streams_, tag, {}, &KeptStream::tag);
-    return at != streams_.end() && at->tag == tag ? &*at : nullptr;
+    const auto at = streams_.find(tag);
+    return at == streams_.end() ? nullptr : &at->second;
   }
   KeptStream& make(StreamTag tag, const StreamKey& key) {
-    const auto at = std::ranges::lower_bound(streams_, tag, {}, &KeptStream::tag);
-    if (at != streams_.end() && at->tag == tag) return *at;
-    return *streams_.insert(at, KeptStream{tag, key, {}, Stream{tag}, {}, {}});
+    if (KeptStream* known = find(tag)) return *known;
+    by_publisher_.emplace(ring_place(key.publisher), tag);
+    return streams_.emplace(tag, KeptStream{tag, key, {}, Stream{tag}, {}, {}}).first->second;
+  }
+  // Calls f(KeptStream&) for each stream of the publisher.
+  template <class F>
+  void each_of(const PeerId& publisher, const F& f) {
+    const std::uint64_t place = ring_place(publisher);
+    for (auto at = by_publisher_.lower_bound({place, StreamTag{}});
+         at != by_publisher_.end() && at->first == place; ++at)
+      if (KeptStream& kept = *find(at->second); kept.key.publisher == publisher) f(kept);
   }
   template <class Predicate>
   std::size_t erase_if(Predicate&& predicate) {
-    return std::erase_if(streams_, predicate);
+    return std::erase_if(streams_, [&](const auto& entry) {
+      if (!predicate(entry.second)) return false;
+      by_publisher_.erase({ring_place(entry.second.key.publisher), entry.first});
+      return true;
+    });
   }
   // Whether some of the range is on disk.
   [[nodiscard]] bool any_stored(StreamTag tag, SeqRange range) const {
@@ -86,19 +101,20 @@ class KeptStreams {
       return r.first <= above.last && above.first <= r.last;
     });
   }
-  [[nodiscard]] std::vector<KeptStream>& all() { return streams_; }
-  [[nodiscard]] const std::vector<KeptStream>& all() const { return streams_; }
+  [[nodiscard]] auto all() { return std::views::values(streams_); }
+  [[nodiscard]] auto all() const { return std::views::values(streams_); }
   [[nodiscard]] std::size_t size() const { return streams_.size(); }
 
   void check_invariants() const {
-    for (const KeptStream& s : streams_) {
+    for (const KeptStream& s : all()) {
       s.stored.check_invariants();
       for (std::size_t i = 0; i < s.in_flight.size(); ++i) BOATO_CHECK(s.in_flight[i].last <= s.asked_upto);
     }
   }
 
  private:
-  std::vector<KeptStream> streams_;  // by tag
+  std::map<StreamTag, KeptStream> streams_;
+  std::set<std::pair<std::uint64_t, StreamTag>> by_publisher_;  // The number is its place on the ring.
 };
 
 }  // namespace boato

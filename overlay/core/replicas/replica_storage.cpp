@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/voter_releases.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 
@@ -79,7 +80,8 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
   // A voter must not acknowledge an event that its log has no room to number.
   const OrderVoter* voter = topic.voter();
   const bool is_new = !log.kept().find(tag);
-  const bool log_full = voter && is_new && !voter->log().has_room_for(topic.streams[seen->stream].key());
+  const bool log_full = voter && is_new && !voter->log().has_room_for(topic.streams[seen->stream].key()) &&
+                        voter->log().streams() >= ordered_streams_max(peer_, topic);
   if (log_full || !log.has_room_for(tag)) {
     send_no_room(peer_.links, topic.tag, seen->batch,
                  log_full ? wire::StreamLimit::sequencer : wire::StreamLimit::replica,

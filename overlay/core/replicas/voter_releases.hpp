@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+// What a topic may do depends on the releases of its voters.
 #pragma once
 
 #include "overlay/core/base/peer_context.hpp"
+#include "overlay/core/base/topic_state.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
@@ -21,6 +23,13 @@ namespace boato {
          std::ranges::all_of(peer.nodes.all(), [&](const auto& node) {
            return !node.second.is_storage_node() || has_flag(node.first);
          });
+}
+
+[[nodiscard]] inline std::size_t ordered_streams_max(const PeerContext& peer, const TopicState& topic) {
+  const SequencerConfig& config = peer.config.sequencer;
+  return topic.on_disk() && all_voters_have(peer, topic.replication->set, wire::flag_indexes)
+             ? config.disk_streams_max
+             : config.streams_max;
 }
 
 }  // namespace boato
