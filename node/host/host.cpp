@@ -132,6 +132,8 @@ NetworkId network_id(const Crypto& crypto, std::string_view name) {
 Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   const Crypto& crypto = fast_crypto();
   common_->host = this;
+  common_->read_budget = std::make_shared<ReadBudget>(parts_.options.memory_max / 4);
+  parts_.settings.core.past.budget = common_->read_budget;
   const Identity& identity = parts_.secrets->identity;
   self_.network = network_id(crypto, parts_.options.network);
   self_.id = identity.id;
@@ -272,7 +274,12 @@ void Host::on_read(const HostStore::Read& read) {
     return exports_.pop_front();
   }
   ReadAnswer answer = read.answer;
-  for (const auto& bytes : read.batches) answer.batches.push_back(common_->home->slabs().copy(bytes));
+  // A slab of the pool could be many times larger than its batch.
+  for (const auto& bytes : read.batches) {
+    const SlabRef slab{SlabPool::make_exact(bytes.size())};
+    std::ranges::copy(bytes, slab.data());
+    answer.batches.push_back(slab.slice(0, slab.capacity()));
+  }
   core_->on_read(monotonic_now(), read.wish, answer);
 }
 

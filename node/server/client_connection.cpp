@@ -66,7 +66,7 @@ bool ClientConnection::take_requests() {
 }
 
 bool ClientConnection::send_some() {
-  std::string& output = session_.output();
+  const std::string& output = session_.output();
   std::size_t sent = 0;
   while (sent < output.size()) {
     const ssize_t took =
@@ -76,7 +76,7 @@ bool ClientConnection::send_some() {
     if (took < 0) break;
     sent += static_cast<std::size_t>(took);
   }
-  output.erase(0, sent);
+  session_.on_sent(sent);
   return true;
 }
 

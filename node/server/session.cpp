@@ -453,14 +453,16 @@ void Session::turn() {
     answer(id, to_json(ready), false);
     return true;
   });
-  if (full()) return;
+  if (!takes_events()) return;
   for (const Id id : readable_.ready()) poll_subscription(id);
 }
 
 void Session::poll_subscription(Id id) {
   Subscribed& subscribed = subscriptions_.at(id);
-  const std::size_t items_per_poll = takes_frames() && !subscribed.uncommitted ? 64 : 16;
-  while (!full()) {
+  const std::size_t items_per_poll =
+      std::min<std::size_t>(takes_frames() && !subscribed.uncommitted ? 64 : 16,
+                            output_share_.allowance() / ReadShare::bytes_least);
+  while (takes_events()) {
     const auto items = subscribed.subscription.poll(Duration{0}, items_per_poll);
     if (!items) {
       refuse(id, items.error());
@@ -481,6 +483,12 @@ void Session::poll_subscription(Id id) {
   }
 }
 
+void Session::on_sent(std::size_t bytes) {
+  output_.erase(0, bytes);
+  if (output_.empty() && output_.capacity() > 4 * ReadShare::bytes_least) output_.shrink_to_fit();
+  output_share_.hold(output_.empty() ? 0 : output_.capacity());
+}
+
 int Session::timeout_ms() const {
   if (stalled()) return 2;
   return unready_.empty() && waiting_.empty() && !groups_.polls() && frame_publisher_.idle() ? -1 : 20;
@@ -488,7 +496,7 @@ int Session::timeout_ms() const {
 
 void Session::wake_fds(std::vector<int>& fds) const {
   fds.push_back(mailbox_->wake.get());
-  if (!full()) fds.push_back(readable_.fd());
+  if (takes_events()) fds.push_back(readable_.fd());
   groups_.wake_fds(!full(), fds);
 }
 

@@ -7,6 +7,7 @@
 
 #include <boato/peer.hpp>
 
+#include "node/host/api/read_share.hpp"
 #include "node/server/frame_publisher.hpp"
 #include "node/server/group_requests.hpp"
 #include "node/server/hub.hpp"
@@ -56,6 +57,8 @@ class Session {
   [[nodiscard]] std::string& output() { return output_; }
   [[nodiscard]] const std::string& output() const { return output_; }
   [[nodiscard]] bool full() const { return output_.size() >= output_bytes_max; }
+  // Removes the bytes that the client has taken from the output.
+  void on_sent(std::size_t bytes);
   // The connection must end, because the client has broken a limit.
   [[nodiscard]] bool broken() const { return parts_.overrun(); }
   // An accepted request comes first: while a publish waits for room no further request is read.
@@ -103,6 +106,7 @@ class Session {
   bool publish(Publish& what);  // false: no room yet
   void on_subscription_request(Id id, const Json& request);
   void end_subscription(Id id);
+  [[nodiscard]] bool takes_events() const { return !full() && output_.size() < output_share_.allowance(); }
   void poll_subscription(Id id);
   void hand_out_events(Id id, std::span<const Item> events);
   void hand_out(Id id, const Item& item);
@@ -112,6 +116,7 @@ class Session {
   const bool foreign_;
   std::shared_ptr<Mailbox> mailbox_;
   std::string output_;
+  ReadShare output_share_ = make_read_share(hub_.peer());
   PayloadParts parts_;
   QueueRequests queues_{hub_.peer(), mailbox_};
   std::optional<Publish> stalled_;

@@ -49,16 +49,20 @@ void PastReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams,
   if (due_ > now) return;
   due_ = never;
   if (!begun_) return;
+  std::size_t delivered = 0;  // These bytes count until the subscription's queue has them.
   merge_starts(now, fx);
   settle_early(now);
   look_after_waiting(now, fx);
   if (!bounded_) ask_starts(now, fx);
   if (room_ && gathered_.empty() && (bounded_ || answers() > 0)) {
     ask_values(now, fx);
-    from_cache(now, slot, streams, cache, fx);
+    delivered = from_cache(now, slot, streams, cache, fx);
     give_up(now, fx);
     ask(now, fx);
   }
+  if (!asked_) window_.on_end();
+  buffered_.hold(held_bytes_ + delivered);
+  if (delivered > 0 && context_.config.budget) wake(now + asking_retry);
   look(now, fx);
 }
 
@@ -111,15 +115,18 @@ void PastReader::ask_values(Time now, Effects& fx) {
 }
 
 // What came live before its turn is most likely still here.
-void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
-                            Effects& fx) {
+std::size_t PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams,
+                                   const EventCache& cache, Effects& fx) {
   std::size_t bytes = 0;
   for (Track* open : next_open(now)) {
     Track& t = *open;
     if (t.want <= t.done || t.due > now || t.after) continue;
     const auto index = streams.find(t.tag);
     if (!index) continue;
-    if (bytes >= context_.config.cached_bytes) return wake(now + std::chrono::milliseconds{1});
+    if (bytes >= buffer_bytes_max()) {
+      wake(now + std::chrono::milliseconds{1});
+      break;
+    }
     cache.each(slot, *index, {next(t.done), t.want}, [&](const CachedBatch& cached) {
       if (cached.last <= t.done) return true;  // batches of one stream can overlap
       if (cached.first > next(t.done)) {
@@ -131,9 +138,10 @@ void PastReader::from_cache(Time now, TopicSlot slot, const StreamSet& streams, 
       if (waits(now, t, cached.bytes)) return false;
       take(now, t, *batch, cached.bytes, cached.hops, fx);
       bytes += cached.bytes.size();
-      return t.want > t.done && bytes < context_.config.cached_bytes;
+      return t.want > t.done && bytes < buffer_bytes_max();
     });
   }
+  return bytes;
 }
 
 void PastReader::give_up(Time now, Effects& fx) {

@@ -13,6 +13,8 @@ namespace boato {
 // Asks the topic's LossJudge up to which number the events are lost. 0: they may still come.
 using LostUpto = std::function<Seq(Time now, StreamTag stream, SeqRange events)>;
 
+struct ReadBudget;
+
 struct PastConfig {
   // The reader. A question that is not answered is asked again, of another replica.
   Duration again_after = std::chrono::seconds{1};
@@ -26,11 +28,12 @@ struct PastConfig {
   std::size_t spans_max = 64;                       // asked for in one question
   std::size_t cached_bytes = std::size_t{1} << 20;  // taken from the own cache at a time
   std::size_t streams_max = 131'072;                // x 130 B
-  std::size_t readers_max = 256;                    // of one topic at one peer
+  std::size_t readers_max = 2048;                   // of one topic at one peer
   // Of a total order: numbers that are known before their payload is here (x 48 B), and how many runs of them
   // are looked at for one question.
   std::size_t runs_max = 65'536;
   std::size_t runs_asked = 1024;
+  ReadBudget* budget = nullptr;  // Null: the readers have no common limit.
   // The replica's side.
   std::size_t reads_max = 64;  // that wait for the store, of one topic
 

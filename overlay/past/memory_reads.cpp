@@ -10,12 +10,16 @@
 namespace boato {
 namespace {
 
+std::size_t memory_page_bytes(const RamStore& store, const ReadWish& wish) {
+  return std::min<std::size_t>(store.read_bytes_max(), wish.window > 0 ? wish.window : SIZE_MAX);
+}
+
 ReadAnswer read_arrived(const RamStore& store, const ReadWish& wish) {
   ReadAnswer answer;
   answer.place = wish.place;
   std::size_t bytes = 0;
   store.each_arrived(wish.id, wish.place, [&](const StreamKey&, const RamStore::Batch& batch) {
-    answer.more = bytes >= store.read_bytes_max();
+    answer.more = bytes >= memory_page_bytes(store, wish);
     if (answer.more) return false;
     answer.batches.push_back(batch.bytes);
     answer.place = batch.place + 1;
@@ -32,7 +36,7 @@ ReadAnswer read_ranges(const RamStore& store, const ReadWish& wish) {
     const StreamKey key{span.publisher, span.incarnation};
     for (const RamStore::Batch* batch = store.find(wish.id, key, next(span.from));
          batch && batch->first <= span.upto; batch = store.find(wish.id, key, next(batch->last))) {
-      answer.more = bytes >= store.read_bytes_max();
+      answer.more = bytes >= memory_page_bytes(store, wish);
       if (answer.more) return answer;
       answer.batches.push_back(batch->bytes);
       bytes += batch->bytes.size();

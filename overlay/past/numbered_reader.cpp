@@ -336,9 +336,10 @@ void NumberedReader::ask(Time now, const StreamSet& streams, Effects& fx) {
   std::size_t unnamed = 0, left_out = 0;
   spans_.clear();
   std::size_t looked_at = context_.config.runs_asked * (1 + (window_.bytes() >> 20));
+  const std::size_t buffer_max = std::min(context_.config.cached_bytes, buffered_.allowance());
   // One stream may have filled the buffer. The others must not need a round trip for each run then.
-  if (given_bytes_ >= context_.config.cached_bytes) looked_at = std::min<std::size_t>(looked_at, 64);
-  if (asks_front_ || given_bytes_ >= 2 * context_.config.cached_bytes + window_.bytes()) looked_at = 1;
+  if (given_bytes_ >= buffer_max) looked_at = std::min<std::size_t>(looked_at, 64);
+  if (asks_front_ || given_bytes_ >= 2 * buffer_max + window_.bytes()) looked_at = 1;
   for (std::size_t i = 0; i < runs_.size() && i < looked_at; ++i) {
     const NumberedRun& run = runs_[i];
     Source& source = sources_[run.stream];
@@ -386,7 +387,8 @@ void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& stre
                                  Effects& fx) {
   if (due_ > now) return;
   due_ = never;
-  for (std::size_t bytes = 0; room_;) {
+  std::size_t bytes = 0;  // They count until the subscription's queue has them.
+  while (room_) {
     if (!begun_ || !knows_next()) skip_to_floor(fx);
     if (std::exchange(waits_for_, next_) != next_ || waits_since_ == never) {
       waits_since_ = now;
@@ -405,11 +407,16 @@ void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& stre
       break;
     }
     if (fx.deliveries().size() > before) bytes += fx.deliveries().back().batch.size();
-    if (bytes >= context_.config.cached_bytes) {  // the owner says whether it has room for more
+    if (bytes >= std::min(context_.config.cached_bytes,
+                          buffered_.allowance())) {  // the owner says whether it has room for more
       wake(now + std::chrono::milliseconds{1});
       break;
     }
   }
+  if (!asked_) window_.on_end();
+  if (runs_.empty() && runs_.capacity() * sizeof(NumberedRun) > ReadShare::bytes_least) runs_ = {};
+  buffered_.hold(bytes + given_bytes_ + runs_.capacity() * sizeof(NumberedRun));
+  if (bytes >= ReadShare::bytes_least && context_.config.budget) wake(now + reader_retry);
   if (live_ || !read_ || next_ <= past_) return;
   live_ = true;
   fx.tell({TopicNotice::Kind::live, context_.tag, {}, 0, {}, id_});

@@ -69,7 +69,8 @@ class NumberedReader {
   [[nodiscard]] bool has_read() const { return read_; }
   // Whether the channel is to be read on.
   [[nodiscard]] bool wants_numbers() const {
-    return runs_.size() < context_.config.runs_max || !knows_next();
+    return runs_.size() < std::min(context_.config.runs_max, buffered_.allowance() / sizeof(NumberedRun)) ||
+           !knows_next();
   }
   // The topic has other voters, whose numbers are others: it begins again, and hands out what is new.
   void begin_anew(Time now);
@@ -155,7 +156,8 @@ class NumberedReader {
   std::optional<LinkId> asked_;
   Time asked_until_{}, ask_at_{};
   Time eager_until_{};  // a live event waits, and the missing ones before it were probably filtered
-  ReadWindow window_;
+  ReadWindow window_{context_.config.budget};
+  ReadShare buffered_{context_.config.budget};
   bool asks_all_ = false;  // the last request had no answer, so the distant replicas take their turns too
   bool served_ = false;    // the answer has had something
   bool own_store_lacks_ = false;  // the last request to this peer's own replica brought nothing

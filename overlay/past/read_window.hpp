@@ -2,10 +2,12 @@
 // Decides how much history a reader requests at once, and from which replicas.
 // The window is 0, one page, on a short link. On a long one it doubles with each request until it fills the
 // round trip, and shrinks when the subscriber falls behind.
+// It is less than a page while the ReadBudget is nearly used up.
 #pragma once
 
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
+#include "overlay/past/read_budget.hpp"
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/replica_set.hpp"
 
@@ -15,23 +17,33 @@
 
 namespace boato {
 
+inline constexpr std::uint64_t read_page_bytes = std::uint64_t{512} << 10;
 inline constexpr std::uint64_t read_window_max = std::uint64_t{16} << 20;
 
 class ReadWindow {
  public:
+  ReadWindow() = default;
+  explicit ReadWindow(ReadBudget* budget) : requested_{budget} {}
+
   void send(Time now, LinkId to, const wire::PastRead& read, Effects& fx) {
     asked_at_ = now;
-    if (to == LinkId{} || bytes_ == 0) return fx.send(to, Flow::control, read);
-    fx.send(to, Flow::control, wire::LongPastRead{read, bytes_});
+    const std::uint64_t wanted = to == LinkId{} ? read_page_bytes : std::max(bytes_, read_page_bytes);
+    const std::uint64_t size = std::min<std::uint64_t>(wanted, requested_.allowance());
+    requested_.hold(size);
+    if (size == read_page_bytes) return fx.send(to, Flow::control, read);
+    fx.send(to, Flow::control, wire::LongPastRead{read, size});
   }
   // Call it for each part of an answer.
   void on_part(Time now, const wire::PastGive& give) {
     if (asked_at_ != never) round_trip_ = now - std::exchange(asked_at_, never);
+    if ((give.flags & wire::past_last) != 0) on_end();
     if ((give.flags & wire::past_last) == 0 || (give.flags & wire::past_more) == 0) return;
     const auto fitting = static_cast<std::uint64_t>(round_trip_.count()) * bytes_per_us;
     bytes_ =
         round_trip_ < long_from ? 0 : std::min({std::max(2 * bytes_, first_bytes), fitting, read_window_max});
   }
+  // No answer is awaited any more.
+  void on_end() { requested_.hold(0); }
   void on_backpressure() { bytes_ /= 4; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
@@ -39,6 +51,7 @@ class ReadWindow {
   static constexpr Duration long_from = std::chrono::milliseconds{10};
   static constexpr std::uint64_t bytes_per_us = 400, first_bytes = std::uint64_t{2} << 20;
 
+  ReadShare requested_;
   std::uint64_t bytes_ = 0;
   Time asked_at_ = never;
   Duration round_trip_{0};

@@ -125,6 +125,9 @@ class PastReader {
   void take(Time now, Track& t, const wire::BatchView& batch, const EventRef& bytes, std::uint8_t hops,
             Effects& fx);
   void take_value(const wire::BatchView& batch, const EventRef& bytes, std::uint64_t index, Effects& fx);
+  [[nodiscard]] std::size_t buffer_bytes_max() const {
+    return std::min(context_.config.cached_bytes, buffered_.allowance());
+  }
   void wake(Time at) { due_ = std::min(due_, at); }
   void end_place(Time now);
   void take_starts(Time now, std::span<const StreamSpan> spans, bool first, Effects& fx);
@@ -163,7 +166,9 @@ class PastReader {
   [[nodiscard]] bool wants_names(Time now) const;
   void ask_starts(Time now, Effects& fx);
   void ask_values(Time now, Effects& fx);
-  void from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
+  // Returns the bytes that it has delivered.
+  std::size_t from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
+                         Effects& fx);
   void give_up(Time now, Effects& fx);
   void ask(Time now, Effects& fx);
 
@@ -209,7 +214,8 @@ class PastReader {
   std::optional<LinkId> asked_;
   Time asked_until_ = never, asked_due_ = never;
   bool asked_place_ = false;
-  ReadWindow window_;
+  ReadWindow window_{context_.config.budget};
+  ReadShare buffered_{context_.config.budget};
   bool answer_is_empty_ = true;
   Time asks_all_until_{};  // a near replica has failed, so the distant ones take their turns too
   unsigned silent_ = 0;    // questions in a row without an answer

@@ -20,6 +20,16 @@ constexpr std::size_t left_out_max = 128;  // spans of one message
 constexpr std::size_t page_backlog_max = std::size_t{256} << 10;
 constexpr std::size_t page_charge_least = std::size_t{64} << 10;  // also if its events were filtered
 constexpr Duration page_poll_every = std::chrono::milliseconds{1};
+// The pages of many readers would overflow their link's queue, so further requests wait for their turn.
+constexpr std::ptrdiff_t link_reads_max = 4;
+constexpr std::size_t waiting_pages_max = 4096;
+
+template <class Reads>
+bool is_link_busy(const Reads& reads, LinkId link) {
+  return link != LinkId{} && std::ranges::count(reads, link, [](const auto& read) {
+                               return std::get<LinkId>(read);
+                             }) >= link_reads_max;
+}
 
 }  // namespace
 
@@ -124,11 +134,22 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
                 read.place, {},           std::string{read.where}};
   wish.window = std::min(window, read_window_max);
   wish.below_floor = wire::is_catch_up_reader(read.reader) && !context_.read_memory;
-  std::erase_if(next_pages_, [&](const NextPage& page) {
+  // A repeated request keeps its place.
+  auto turn = std::ranges::find_if(next_pages_, [&](const NextPage& page) {
     return page.wish.to == wish.to && page.wish.reader == wish.reader;
   });
+  if (turn != next_pages_.end()) turn = next_pages_.erase(turn);
+  const auto read_in_turn = [&] {
+    const bool waits =
+        is_link_busy(reading_, from.id) || std::ranges::count(next_pages_, from.id, [](const NextPage& page) {
+                                             return page.wish.to;
+                                           }) >= link_reads_max;
+    if (!waits || next_pages_.size() >= waiting_pages_max) return this->read(std::move(wish), kept, fx);
+    next_pages_.insert(turn, {std::move(wish)});
+    due_ = Time{};
+  };
   if (read.place > 0) {
-    this->read(std::move(wish), kept, fx);
+    read_in_turn();
     return true;
   }
   std::vector<StreamSpan> spans, expired;
@@ -160,7 +181,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     give(wish, wire::past_last | (wish.ranges.empty() ? absent : unsigned{wire::past_more}), 0, expired, {},
          fx);
   else
-    this->read(std::move(wish), kept, fx);
+    read_in_turn();
   return true;
 }
 
@@ -283,7 +304,8 @@ void PastTeller::on_deadline(Time now, const LinkTable& links, const KeptStreams
   for (NextPage& page : std::exchange(next_pages_, {})) {
     const LinkInfo* link = links.find(page.wish.to);
     if (!link) continue;
-    if (std::exchange(page.is_flushed, true) && link->repair_backlog <= page_backlog_max)
+    if (std::exchange(page.is_flushed, true) && link->repair_backlog <= page_backlog_max &&
+        !is_link_busy(reading_, link->id))
       read(std::move(page.wish), kept, fx);
     else
       next_pages_.push_back(std::move(page));

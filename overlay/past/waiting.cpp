@@ -13,7 +13,7 @@ constexpr Duration look_again = std::chrono::milliseconds{100};
 }  // namespace
 
 void PastReader::hold(const Track& t, Seq first, const EventRef& bytes, std::uint8_t hops) {
-  if (!context_.causal || held_bytes_ + bytes.size() > context_.config.cached_bytes) return;
+  if (!context_.causal || held_bytes_ + bytes.size() > buffer_bytes_max()) return;
   if (held_.try_emplace({t.tag, first}, Held{bytes, hops}).second) held_bytes_ += bytes.size();
 }
 

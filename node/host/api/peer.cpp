@@ -4,6 +4,7 @@
 #include "node/host/api/compactor.hpp"
 #include "node/host/api/name_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/read_share.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/host/base/clock.hpp"
@@ -156,6 +157,10 @@ Result<Peer> Peer::start(Options options) {
   impl->common->inbox.post([&peer = *impl->common] { peer.host->calls().start(run_compactor(peer)); });
   common->delivery->start();
   return Peer{std::move(impl)};
+}
+
+ReadShare make_read_share(const Peer& peer) {
+  return ReadShare{PeerAccess::impl(peer).common->read_budget.get()};
 }
 
 Result<void> Peer::ready(Duration within) { return impl_->host->ready(within); }

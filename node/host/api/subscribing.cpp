@@ -78,8 +78,8 @@ Result<Subscription> start_subscription(PeerCommon& peer, std::string_view patte
   const std::shared_ptr<PeerCommon> common = peer.shared_from_this();
   if (const auto allowed = common->rights.check(Right::subscribe, pattern); !allowed) return allowed.error();
   const bool polled = !handler;
-  const auto state =
-      std::make_shared<SubscriptionState>(std::string{pattern}, std::move(options), std::move(handler));
+  const auto state = std::make_shared<SubscriptionState>(std::string{pattern}, std::move(options),
+                                                         std::move(handler), peer.read_budget.get());
   if (polled && state->poll_fd() < 0)
     return Error{Errc::too_large,
                  "the process has run out of file descriptors for subscriptions (ulimit -n)"};

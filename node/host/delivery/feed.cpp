@@ -44,6 +44,7 @@ void Feed::foresee(SharedBatch* batch, std::uint32_t index, std::uint32_t count)
 
 void Feed::take(const FeedTopic& from, SharedBatch* batch, std::uint32_t index, std::uint32_t count) {
   if (backlog_.empty() && !replays_.contains(from.tag)) {
+    subscription_->set_replayable(from.on_disk);
     const std::uint32_t done = offer(batch, index, count);
     if (done == count) return;
     index += done;
@@ -131,6 +132,7 @@ bool Feed::refill(const Find& find) {
       batch->numbered = static_cast<std::uint32_t>(first - batch->first);
       count = static_cast<std::uint32_t>(
           std::min<std::uint64_t>(batch->events.size() - batch->numbered, due.range.count()));
+      subscription_->set_replayable(due.topic.on_disk);
       done = offer(batch, batch->numbered, count);
       if (done > 0) backlog_.drop_front(Seq{first + done - 1});
     } else if (due.topic.on_disk) {

@@ -38,8 +38,12 @@ TakenBook::Run run_of(const SharedBatch& batch, std::uint32_t index, std::uint32
 
 }  // namespace
 
-SubscriptionState::SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler)
-    : pattern_{std::move(pattern)}, options_{std::move(options)}, handler_{std::move(handler)} {}
+SubscriptionState::SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler,
+                                     ReadBudget* budget)
+    : pattern_{std::move(pattern)},
+      options_{std::move(options)},
+      handler_{std::move(handler)},
+      share_{budget} {}
 
 int SubscriptionState::poll_fd() const {
   std::lock_guard lock{mutex_};
@@ -77,6 +81,7 @@ bool SubscriptionState::offer(SharedBatch* batch, std::uint32_t index, std::uint
     BatchHome::add(*batch);
     queue_.push_back({batch, index, count, bytes, nullptr, false});
     bytes_ += bytes;
+    update_share();
   }
   account(dropped, drops);
   return true;
@@ -106,6 +111,7 @@ bool SubscriptionState::pass_over(Gap gap, DropTable& drops) {
     queue_.push_back(
         {nullptr, 0, 1, item_bytes, std::make_unique<Item>(std::move(gap)), !options_.show_filtered});
     bytes_ += item_bytes;
+    update_share();
   }
   account(dropped, drops);
   return true;
@@ -120,7 +126,10 @@ void SubscriptionState::account(const std::vector<Entry>& dropped, DropTable& dr
 
 // False: there is none, and nothing may be dropped for it. Under the lock.
 bool SubscriptionState::make_room(std::size_t bytes, std::vector<Entry>& dropped) {
-  if (bytes_ + bytes <= options_.queue_bytes_max || !has_items() || keeps_all_) return true;
+  is_budgeted_ =
+      keeps_all_ || (is_replayable_ && options_.when_full == WhenFull::lag && !options_.optimistic);
+  if (!has_items() || keeps_all_ || (bytes_ + bytes <= options_.queue_bytes_max && !exceeds_share(1)))
+    return true;
   if (options_.when_full == WhenFull::lag) return false;
   drop_oldest(bytes, dropped);
   return true;
@@ -165,9 +174,21 @@ void SubscriptionState::tell(Item item) {
   bytes_ += item_bytes;
 }
 
-bool SubscriptionState::half_full() {
-  std::lock_guard lock{mutex_};
-  return bytes_ >= options_.queue_bytes_max / 2;
+std::size_t SubscriptionState::memory() const {
+  constexpr std::size_t entry_bytes = sizeof(Entry) + sizeof(SharedBatch) + wire::batch_header_bytes;
+  return is_budgeted_ ? bytes_ + queue_.size() * entry_bytes : 0;
+}
+
+bool SubscriptionState::exceeds_share(std::size_t factor) const {
+  const std::size_t size = factor * memory();
+  return size > ReadShare::bytes_least && size > share_.allowance();
+}
+
+void SubscriptionState::update_share() { share_.hold(memory()); }
+
+// The queue is less than half full. It needs the lock.
+bool SubscriptionState::wants_more() const {
+  return !has_items() || (bytes_ < options_.queue_bytes_max / 2 && !exceeds_share(2));
 }
 
 bool SubscriptionState::is_at_rest() {
@@ -227,12 +248,12 @@ bool SubscriptionState::save_before(Entry& entry, std::unique_lock<std::mutex>& 
 bool SubscriptionState::begin_refill() {
   std::lock_guard lock{mutex_};
   told_drained_ = false;
-  return bytes_ < options_.queue_bytes_max / 2 || !has_items();
+  return wants_more();
 }
 
 // Once per refill. Under the lock.
 bool SubscriptionState::has_drained() {
-  if (!lagging_ || told_drained_ || (bytes_ >= options_.queue_bytes_max / 2 && has_items())) return false;
+  if (!lagging_ || told_drained_ || !wants_more()) return false;
   return told_drained_ = true;
 }
 
@@ -265,6 +286,7 @@ void SubscriptionState::restart(Start from) {
   }
   gaps_.clear();
   unsaved_.clear();
+  update_share();
   taken_ = {};
   told_drained_ = lagging_ = false;
   outdated_ = running_ != std::thread::id{};
@@ -394,6 +416,7 @@ bool SubscriptionState::run() {
       current_ = std::move(entry);
     } else {
       bytes_ -= std::min(bytes_, entry.bytes);  // cancel() may have set it to 0 meanwhile
+      update_share();
       drained = has_drained();
     }
     changed_.notify_all();
@@ -457,6 +480,7 @@ Result<std::vector<Item>> SubscriptionState::poll(Duration within, std::size_t i
     }
     if (items.empty() && refused_ && !has_items()) return *refused_;
     if (items.empty() && closed_ && !has_items()) return Error{Errc::closed, "the peer is closed"};
+    update_share();
     drained = has_drained();
     show();
   }
@@ -495,6 +519,7 @@ void SubscriptionState::cancel() {
       rest.push_back(std::exchange(current_, Entry{}));
       gaps_.clear();
       bytes_ = 0;
+      update_share();
     }
     show();
     changed_.notify_all();

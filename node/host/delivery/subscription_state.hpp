@@ -15,6 +15,7 @@
 #include "node/host/delivery/shared_batch.hpp"
 #include "node/host/delivery/taken_book.hpp"
 #include "overlay/base/ring.hpp"
+#include "overlay/past/read_budget.hpp"
 
 #include <atomic>
 #include <condition_variable>
@@ -32,7 +33,8 @@ class SubscriptionState final : public ItemSource {
  public:
   using Handler = std::function<void(const Item&)>;
 
-  SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler);
+  SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler,
+                    ReadBudget* budget = nullptr);
   ~SubscriptionState() override;
   SubscriptionState(const SubscriptionState&) = delete;
   SubscriptionState& operator=(const SubscriptionState&) = delete;
@@ -60,6 +62,8 @@ class SubscriptionState final : public ItemSource {
   // It has a reader of its own in the core, which waits while this is half full: nothing is refused or
   // dropped.
   void keep_all(bool keeps = true) { keeps_all_ = keeps; }
+  // The next events can be read again from a log, so the ReadBudget may refuse them.
+  void set_replayable(bool replayable) { is_replayable_ = replayable; }
   // False: no room; nothing was taken. What had to make room is added to `drops`.
   [[nodiscard]] bool offer(SharedBatch* batch, std::uint32_t index, std::uint32_t count, DropTable& drops);
   // Events that the predicate does not take: a gap is told if they were asked for. False: no room for it.
@@ -70,7 +74,6 @@ class SubscriptionState final : public ItemSource {
   void tell(Item item);  // a gap or a status: always taken
   void set_lagging(bool lagging) { lagging_.store(lagging); }
   [[nodiscard]] bool lagging() const { return lagging_.load(); }
-  [[nodiscard]] bool half_full();
   // Its queue is empty, and taken() has reported all that was handed out.
   [[nodiscard]] bool is_at_rest();
   // Durable: what was taken since the last call.
@@ -118,6 +121,11 @@ class SubscriptionState final : public ItemSource {
   static void account(const std::vector<Entry>& dropped, DropTable& drops);
   bool take(Entry& entry);
   [[nodiscard]] bool has_drained();
+  [[nodiscard]] bool wants_more() const;
+  // These three need the lock.
+  [[nodiscard]] std::size_t memory() const;
+  [[nodiscard]] bool exceeds_share(std::size_t factor) const;
+  void update_share();
   void show() const;  // makes poll_fd() readable or not
   [[nodiscard]] bool has_items() const { return !gaps_.empty() || current_.count > 0 || !queue_.empty(); }
   void hand_out(Entry& entry);
@@ -136,11 +144,13 @@ class SubscriptionState final : public ItemSource {
   Entry current_;          // begun, and put down again when it was paused
   std::vector<Gap> gaps_;  // of dropped events, due before the queue
   std::size_t bytes_ = 0;
+  ReadShare share_;           // `owner_` keeps its budget alive.
+  bool is_budgeted_ = false;  // The last event came from a log, or could be read from one again.
   TakenBook taken_;
   std::vector<Item> unsaved_;  // Commit::before: taken out of the queue, and not saved yet
   std::thread::id running_{};  // inside the handler
   std::optional<Error> refused_;
-  bool keeps_all_ = false;  // loop thread
+  bool keeps_all_ = false, is_replayable_ = false;  // loop thread
   bool scheduled_ = false, closed_ = false, told_drained_ = false;
   std::atomic<bool> cancelled_{false}, paused_{false}, lagging_{false};
   std::atomic<bool> outdated_{false};  // the entry in the handler is from before a seek

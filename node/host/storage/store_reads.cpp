@@ -2,12 +2,12 @@
 #include "node/host/storage/store_reads.hpp"
 
 #include "overlay/order/run_search.hpp"
+#include "overlay/past/read_window.hpp"
 
 namespace boato {
 namespace {
 
 constexpr std::size_t pull_bytes_max = std::size_t{256} << 10;
-constexpr std::size_t reader_bytes_max = std::size_t{512} << 10;
 
 StreamSpan span_of(const GoneRange& gone) {
   return {gone.publisher, gone.incarnation, Seq{gone.range.first.raw() - 1}, gone.range.last};
@@ -16,7 +16,8 @@ StreamSpan span_of(const GoneRange& gone) {
 class StoreRead {
  public:
   StoreRead(LogReader& reader, const ReadWish& wish) : reader_{reader}, wish_{wish}, read_{wish, {}, {}} {
-    limits_.bytes_max = wish.reader == ReaderId{} ? pull_bytes_max : reader_bytes_max;
+    limits_.bytes_max = wish.reader == ReaderId{} ? pull_bytes_max : read_page_bytes;
+    if (wish.window > 0) limits_.bytes_max = std::min<std::size_t>(limits_.bytes_max, wish.window);
   }
   HostStore::Read run() {
     if (wish_.seeks_number())

@@ -236,11 +236,10 @@ void HistoryFeeds::report_progress(Time now, Feed& feed) {
 
 void HistoryFeeds::update_backpressure(Time now, Feed& feed) {
   SubscriptionState& subscription = feed.subscription();
-  if (subscription.half_full() == feed.held_up) return;
+  if (subscription.begin_refill() != feed.held_up) return;
   feed.held_up = !feed.held_up;
   // A lagging subscription wakes the loop when its queue has drained. begin_refill() re-arms that signal.
   subscription.set_lagging(feed.held_up);
-  if (!feed.held_up) static_cast<void>(subscription.begin_refill());
   core_.set_room(now, feed.topic, feed.reader, !feed.held_up);
 }
 

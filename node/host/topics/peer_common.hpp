@@ -28,6 +28,7 @@ namespace boato {
 
 class Host;
 class PartitionWatch;
+struct ReadBudget;
 
 struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   PeerId id;
@@ -47,6 +48,7 @@ struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   OutboxGate disk_outbox;
   std::atomic<bool> is_offline{false};
   std::shared_ptr<OutboxHub> outboxes;
+  std::shared_ptr<ReadBudget> read_budget;
   std::shared_ptr<DeliveryThread> delivery;
   std::shared_ptr<BatchHome> home = std::make_shared<BatchHome>();
   std::atomic<std::uint64_t> refused_full{0};   // would_block answers

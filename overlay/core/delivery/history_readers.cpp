@@ -267,6 +267,7 @@ void HistoryReaders::pass_numbers(Time now, TopicState& channel) {
     return channel.replication->set.has(peer) || (record && record->had(peer));
   };
   for (auto& reader : topic.readers.numbered()) {
+    if (reader->channel().empty() && reader->has_read()) continue;
     Reading* reading = channel.readers.find(reader->id());
     if (!reading || (reader->channel().empty() && reading->reader.live() == reader->has_read())) continue;
     const bool from_the_start = reading->reader.knows_starts() && reading->reader.starts().empty() &&
@@ -289,6 +290,7 @@ void HistoryReaders::on_deadline(Time now, TopicState& topic) {
 
 void HistoryReaders::on_numbered_deadline(Time now, TopicState& topic) {
   for (auto& reader : topic.readers.numbered()) {
+    if (reader->next_deadline() > now) continue;
     reader->on_deadline(now, topic.slot, topic.streams, peer_.cache, peer_.fx);
     if (Reading* reading = topic.channel().readers.find(reader->id()))
       reading->reader.set_room(now, reader->wants_numbers());

@@ -5,28 +5,37 @@
 #include <utility>
 
 namespace boato {
+namespace {
+
+// Both lists are sorted by id.
+constexpr auto id_of_reading = [](const Owned<Reading>& reading) { return reading->reader.id(); };
+constexpr auto id_of_numbered = [](const Owned<NumberedReader>& reader) { return reader->id(); };
+
+}  // namespace
 
 Reading* TopicReaders::find(ReaderId id) { return const_cast<Reading*>(std::as_const(*this).find(id)); }
 
 const Reading* TopicReaders::find(ReaderId id) const {
-  const auto at = std::ranges::find(plain_, id, [](const auto& r) { return r->reader.id(); });
-  return at == plain_.end() ? nullptr : &**at;
+  const auto at = std::ranges::lower_bound(plain_, id, {}, id_of_reading);
+  return at == plain_.end() || id_of_reading(*at) != id ? nullptr : &**at;
 }
 
 NumberedReader* TopicReaders::find_numbered(ReaderId id) {
-  const auto at = std::ranges::find(numbered_, id, [](const auto& r) { return r->id(); });
-  return at == numbered_.end() ? nullptr : &**at;
+  const auto at = std::ranges::lower_bound(numbered_, id, {}, id_of_numbered);
+  return at == numbered_.end() || id_of_numbered(*at) != id ? nullptr : &**at;
 }
 
 Reading& TopicReaders::add(Time now, PastReader reader) {
-  Reading& reading = plain_.emplace_back().emplace(Reading{std::move(reader), std::nullopt});
+  const auto at = std::ranges::upper_bound(plain_, reader.id(), {}, id_of_reading);
+  Reading& reading = plain_.emplace(at)->emplace(Reading{std::move(reader), std::nullopt});
   reading.opened = reading.look_at = now;
   return reading;
 }
 
 NumberedReader& TopicReaders::add_numbered(const NumberedReader::Context& context, ReaderId id,
                                            std::uint64_t from) {
-  return numbered_.emplace_back().emplace(context, id, from);
+  return numbered_.emplace(std::ranges::upper_bound(numbered_, id, {}, id_of_numbered))
+      ->emplace(context, id, from);
 }
 
 void TopicReaders::remove(ReaderId id) {
