@@ -373,9 +373,16 @@ bool Directory::check_against(Time now, LinkId link, Time since, Effects& fx) {
 
 void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& m, Active, Effects& fx) {
   if (self_.is_leaf()) return;
+  // A guest learns of a removed topic only if it has the record, or looks the name up.
+  const bool omits_removed = (from.flags & self_.flags & wire::flag_indexes) != 0 &&
+                             ((from.flags | self_.flags) & wire::flag_guest) != 0;
+  std::vector<RangeEntry> living;
+  if (omits_removed)
+    each([&](const TopicRecord& record) { living.push_back({record.tag.raw(), record.version}); });
+  const std::vector<RangeEntry>& entries = omits_removed ? living : ranges_;
   // A declaration takes over the tag of an implicit topic.
   if (const auto check = checks_.find(from.id); check != checks_.end())
-    check->second.on_message(now, ranges_, m.items, [&](const RangeEntry& entry) {
+    check->second.on_message(now, entries, m.items, [&](const RangeEntry& entry) {
       const TopicRecord* record = at(TopicTag{entry.place});
       return record && (!record->implicit || record->version == entry.hash);
     });
@@ -404,18 +411,21 @@ void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& 
     }
     names.topics.clear();
   };
-  const auto theirs = [&](const RangeEntry& entry) {
-    const TopicTag tag{entry.place};
-    if (fetch.topics.full() || !wanted(now, tag, entry.hash, from.id)) return;
-    fetch.topics.push_back(tag);
-  };
   const auto ours = [&](const RangeEntry& entry) {
     if (named >= config_.names_per_answer) return;
     names.topics.push_back({TopicTag{entry.place}, entry.hash});
     ++named;
     if (names.topics.full()) flush();
   };
-  const bool well_formed = answer_ranges(ranges_, m.items, out, ListedRanges{theirs, ours});
+  const auto theirs = [&](const RangeEntry& entry) {
+    const TopicTag tag{entry.place};
+    if (const TopicRecord* removed = omits_removed ? find_removed(tag) : nullptr;
+        removed && removed->version != entry.hash)
+      ours({entry.place, removed->version});
+    if (fetch.topics.full() || !wanted(now, tag, entry.hash, from.id)) return;
+    fetch.topics.push_back(tag);
+  };
+  const bool well_formed = answer_ranges(entries, m.items, out, ListedRanges{theirs, ours});
   if (!names.topics.empty()) flush();
   if (!fetch.topics.empty()) fx.send(from.id, Flow::control, fetch);
   if (!well_formed) {

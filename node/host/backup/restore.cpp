@@ -7,6 +7,7 @@
 #include "node/host/api/catalog_wait.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
+#include "node/host/api/topic_calls.hpp"
 #include "node/host/backup/open_files.hpp"
 #include "node/host/backup/queue_load.hpp"
 #include "node/host/backup/restore_checks.hpp"
@@ -82,6 +83,11 @@ class OverlayLoad {
   void name_cursors(const std::vector<TopicTag>& all_queues) {
     for (const TopicTag tag : all_queues) cursor_names_.try_emplace(binding_cursor(tag));
     const PeerImpl& impl = PeerAccess::impl(job_.peer);
+    // The tag of a new queue depends on the removed ones of its name, which a guest must look up.
+    for (const auto& [name, one] : contents_.queues)
+      if (one.declaration)
+        static_cast<void>(await_call(
+            *impl.common, look_up_topic(*impl.common, one.declaration->name, std::chrono::minutes{1})));
     impl.common->inbox.call([&] {
       const PeerCore& core = impl.host->core();
       for (const auto& [name, one] : contents_.queues) {

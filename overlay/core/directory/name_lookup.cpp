@@ -32,12 +32,16 @@ bool NameLookup::poll(Time now, std::string_view name) {
     return peer_.watches.want(now, name) || peer_.is_offline(now) || !peer_.membership.has_seeds();
   auto at = lookups_.find(name);
   if (at == lookups_.end()) at = lookups_.emplace(name, start(now, name)).first;
-  const Lookup& lookup = at->second;
-  const bool waiting =
-      std::ranges::any_of(lookup.unanswered,
-                          [&](LinkId link) { return peer_.links.find(link) != nullptr; }) ||
+  Lookup& lookup = at->second;
+  const bool awaits_answers =
+      std::ranges::any_of(lookup.unanswered, [&](LinkId link) { return peer_.links.find(link) != nullptr; });
+  const bool awaits_records =
       std::ranges::any_of(lookup.records, [&](TopicTag tag) { return peer_.directory.fetching(tag); });
-  if (waiting && now < lookup.until) return false;
+  if ((peer_.self.flags & wire::flag_guest) != 0 && (lookup.is_answered ? awaits_records : awaits_answers)) {
+    lookup.until = std::max(lookup.until, now);
+    return false;
+  }
+  if ((awaits_answers || awaits_records) && now < lookup.until) return false;
   lookups_.erase(at);
   return true;
 }
@@ -59,6 +63,7 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
   const auto at =
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
   if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
+  at->second.is_answered = true;
   wire::TopicNames names;
   for (const wire::TopicVersion& record : message.records) {
     at->second.records.push_back(record.topic);

@@ -18,7 +18,8 @@ class NameLookup {
   explicit NameLookup(PeerContext& peer) : peer_{peer} {}
 
   // Starts a lookup unless one is running. Returns true, once, when every neighbour has answered and their
-  // records have arrived, or after CoreConfig::name_lookup_within.
+  // records have arrived, or after CoreConfig::name_lookup_within. A guest has no other way to learn of
+  // removed topics, so it waits for at least one answer.
   [[nodiscard]] bool poll(Time now, std::string_view name);
   void on(const LinkInfo& from, const wire::NameQuery& message);
   void on(Time now, const LinkInfo& from, const wire::NameAnswer& message);
@@ -31,6 +32,7 @@ class NameLookup {
     std::uint32_t token = 0;
     std::vector<LinkId> unanswered{};
     std::vector<TopicTag> records{};  // that the answers have named
+    bool is_answered = false;
   };
 
   [[nodiscard]] Lookup start(Time now, std::string_view name);
