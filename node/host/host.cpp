@@ -133,7 +133,7 @@ Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   const Crypto& crypto = fast_crypto();
   common_->host = this;
   common_->read_budget = std::make_shared<ReadBudget>(parts_.options.memory_max / 4);
-  parts_.settings.core.past.budget = common_->read_budget;
+  parts_.settings.core.past.budget = common_->read_budget.get();
   const Identity& identity = parts_.secrets->identity;
   self_.network = network_id(crypto, parts_.options.network);
   self_.id = identity.id;
@@ -235,6 +235,7 @@ Result<void> Host::start() {
   const Settings& settings = parts_.settings;
   reporter_->set_founds_alone(self_.role == NodeRole::storage && settings.join.empty() &&
                               settings.core.fleet.expect < 2);
+  reporter_->set_limit_source([this] { return tight_limits(); });
   reports_ =
       std::make_unique<ReportExchange>(*core_, std::bind_front(&NodeReporter::answer, reporter_.get()));
   requests_ = std::make_unique<LocalRequests>(common_, *core_, Rng{seed()});
@@ -488,6 +489,23 @@ bool Host::lacks_room(TopicTag topic) const {
   const TopicRecord* record = core_->directory().find(topic);
   if (record && record->contract.durability == Durability::disk) return store_ && store_->lacks_room();
   return core_->memory_lacks_room();
+}
+
+TightLimits Host::tight_limits() const {
+  const Settings& settings = parts_.settings;
+  TightLimits limits = core_->tight_limits();
+  const std::size_t leaves = std::min(core_->leaves().size(), network_->links());
+  limits.check("links (limits.links_max)", network_->links() - leaves, settings.links_max);
+  limits.check("leaves (limits.leaves_max)", leaves, settings.leaf_links_max);
+  limits.check("subscriptions (limits.subscriptions_max)", topics_->subscriptions().feeds().size(),
+               settings.subscriptions_max);
+  limits.check("bytes in the outbox (outbox.bytes_max)", core_->outbox_bytes(),
+               settings.core.outbox_bytes_max);
+  limits.check("indexed keys (node.memory_max)", keys_->server().keys(), keys_->server().keys_max());
+  limits.check("bytes for readers (node.memory_max)", common_->read_budget->used,
+               common_->read_budget->bytes_max);
+  DescriptorWatch::check_limit(limits);
+  return limits;
 }
 
 void Host::route_direct() {

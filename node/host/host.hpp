@@ -132,6 +132,7 @@ class Host {
   void turn();       // the end of what a callback began
   void carry_out();  // effects, until there are none
   void route_direct();
+  [[nodiscard]] TightLimits tight_limits() const;
   [[nodiscard]] bool lacks_room(TopicTag topic) const;
   void arm();
   void tick();

@@ -67,6 +67,7 @@ class CursorKeeper {
   // Marks cursors that nobody has used for long as dormant, and tells the store what the others need.
   [[nodiscard]] Time next_deadline() const { return std::min(forget_at_, hold_at_); }
   void on_deadline(Time now, Journal& journal);
+  [[nodiscard]] std::size_t size() const { return cursors_.size(); }
 
  private:
   struct Cursor {

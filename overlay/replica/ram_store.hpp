@@ -47,7 +47,9 @@ class RamStore {
   [[nodiscard]] std::size_t read_bytes_max() const { return config_.read_bytes_max; }
   // The pinned topics have used half of the room that they can have.
   [[nodiscard]] bool lacks_room() const { return pinned_bytes_ >= config_.bytes_max; }
-  [[nodiscard]] bool is_full() const { return pinned_bytes_ >= 2 * config_.bytes_max; }
+  [[nodiscard]] std::size_t pinned_bytes() const { return pinned_bytes_; }
+  [[nodiscard]] std::size_t pinned_bytes_max() const { return 2 * config_.bytes_max; }
+  [[nodiscard]] bool is_full() const { return pinned_bytes_ >= pinned_bytes_max(); }
 
  private:
   using Batches = Ring<Batch>;  // by rising number

@@ -7,9 +7,12 @@
 
 namespace boato {
 
+struct TightLimits;
+
 class DescriptorWatch {
  public:
   void tick(Time now, HostLog& log);
+  static void check_limit(TightLimits& limits);
 
  private:
   Time log_at_{};  // the earliest time of the next line

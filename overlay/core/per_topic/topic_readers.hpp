@@ -19,6 +19,7 @@ class TopicReaders {
   [[nodiscard]] std::span<const Owned<Reading>> plain() const { return plain_; }
   // These readers read by sequence number.
   [[nodiscard]] std::span<Owned<NumberedReader>> numbered() { return numbered_; }
+  [[nodiscard]] std::span<const Owned<NumberedReader>> numbered() const { return numbered_; }
   [[nodiscard]] bool empty() const { return plain_.empty() && numbered_.empty(); }
 
   [[nodiscard]] Reading* find(ReaderId id);

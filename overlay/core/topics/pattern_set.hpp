@@ -30,6 +30,7 @@ class PatternSet {
   // True: the last use of the entry has ended.
   bool remove(std::string_view text, std::optional<Order> order);
   [[nodiscard]] bool empty() const { return patterns_.empty(); }
+  [[nodiscard]] std::size_t size() const { return patterns_.size(); }
 
   // `offered` is the order of the topic that carries the events of `named`. `arrived` is when this peer
   // learned of the record, if that was after a pattern began.

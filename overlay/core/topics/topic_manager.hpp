@@ -59,6 +59,7 @@ class TopicManager {
   void on_new_record(Time now, const TopicRecord& record);
   // Opens the topics for which the patterns found no room earlier.
   void retry_patterns(Time now);
+  [[nodiscard]] std::size_t pattern_count() const { return patterns_.size(); }
   // Call this after the uses of a topic have changed. It destroys a topic that has no use left.
   void apply_uses(Time now, TopicState& topic);
   void destroy(Time now, TopicState& topic);
