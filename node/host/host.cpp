@@ -7,6 +7,7 @@
 #include "node/host/config/key_print.hpp"
 #include "node/host/inspect/health_metrics.hpp"
 #include "node/host/inspect/routing_metrics.hpp"
+#include "node/host/keys/key_service.hpp"
 #include "node/host/storage/nodes_file.hpp"
 #include "node/host/topics/older_replicas.hpp"
 #include "node/util/units.hpp"
@@ -109,13 +110,15 @@ struct Host::Effects {
     }
   }
   void tell(const Delivery& delivery) const {
+    if (host.keys_->server().on_delivery(delivery)) return;
     if (!host.queues_->on_delivery(host.now_, delivery)) host.topics_->on_delivery(delivery);
   }
   void tell(const TopicNotice& notice) const {
+    if (host.keys_->server().on_notice(host.now_, notice)) return;
     if (!host.queues_->on_notice(notice)) host.topics_->on_notice(host.now_, notice);
   }
   void tell(const GapNotice& gap) const {
-    if (host.queues_->on_gap(gap)) return;
+    if (host.keys_->server().on_gap(gap) || host.queues_->on_gap(gap)) return;
     const std::uint64_t events = gap.last.raw() - gap.first.raw() + 1;
     host.log_->line(host.now_, LinkId{}, "gap.lost", {.level = "warn", .peer = &gap.publisher, .n = events});
     host.topics_->on_gap(gap);
@@ -129,6 +132,8 @@ NetworkId network_id(const Crypto& crypto, std::string_view name) {
 Host::Host(HostParts parts) : parts_{std::move(parts)}, common_{parts_.common} {
   const Crypto& crypto = fast_crypto();
   common_->host = this;
+  common_->read_budget = std::make_shared<ReadBudget>(parts_.options.memory_max / 4);
+  parts_.settings.core.past.budget = common_->read_budget.get();
   const Identity& identity = parts_.secrets->identity;
   self_.network = network_id(crypto, parts_.options.network);
   self_.id = identity.id;
@@ -221,6 +226,7 @@ Result<void> Host::start() {
   topics_ = std::make_unique<LocalTopics>(*common_, *core_, *log_, drops_);
   queues_ = std::make_unique<LocalQueues>(common_, *core_, *topics_, *log_, parts_.options.memory_max,
                                           [this](TopicTag tag) { return lacks_room(tag); });
+  keys_ = std::make_unique<KeyService>(*core_, parts_.options.memory_max / 2);
   inspector_ = std::make_unique<HostInspector>(*common_, *core_, *network_, topics_->subscriptions(), drops_,
                                                counts_, addresses_);
   device_.emplace(*common_, *core_, *network_, *log_);
@@ -229,6 +235,7 @@ Result<void> Host::start() {
   const Settings& settings = parts_.settings;
   reporter_->set_founds_alone(self_.role == NodeRole::storage && settings.join.empty() &&
                               settings.core.fleet.expect < 2);
+  reporter_->set_limit_source([this] { return tight_limits(); });
   reports_ =
       std::make_unique<ReportExchange>(*core_, std::bind_front(&NodeReporter::answer, reporter_.get()));
   requests_ = std::make_unique<LocalRequests>(common_, *core_, Rng{seed()});
@@ -270,7 +277,12 @@ void Host::on_read(const HostStore::Read& read) {
     return;
   }
   ReadAnswer answer = read.answer;
-  for (const auto& bytes : read.batches) answer.batches.push_back(common_->home->slabs().copy(bytes));
+  // A slab of the pool could be many times larger than its batch.
+  for (const auto& bytes : read.batches) {
+    const SlabRef slab{SlabPool::make_exact(bytes.size())};
+    std::ranges::copy(bytes, slab.data());
+    answer.batches.push_back(slab.slice(0, slab.capacity()));
+  }
   core_->on_read(monotonic_now(), read.wish, answer);
 }
 
@@ -439,6 +451,7 @@ void Host::turn() {
   queues_->run(now_);
   requests_->step(now_);
   reports_->step(now_);
+  keys_->step(now_);
   if (topics_->publish(now_)) again_ = true;
   carry_out();
   access_->update(now_);
@@ -481,10 +494,28 @@ bool Host::lacks_room(TopicTag topic) const {
   return core_->memory_lacks_room();
 }
 
+TightLimits Host::tight_limits() const {
+  const Settings& settings = parts_.settings;
+  TightLimits limits = core_->tight_limits();
+  const std::size_t leaves = std::min(core_->leaves().size(), network_->links());
+  limits.check("links (limits.links_max)", network_->links() - leaves, settings.links_max);
+  limits.check("leaves (limits.leaves_max)", leaves, settings.leaf_links_max);
+  limits.check("subscriptions (limits.subscriptions_max)", topics_->subscriptions().feeds().size(),
+               settings.subscriptions_max);
+  limits.check("bytes in the outbox (outbox.bytes_max)", core_->outbox_bytes(),
+               settings.core.outbox_bytes_max);
+  limits.check("indexed keys (node.memory_max)", keys_->server().keys(), keys_->server().keys_max());
+  limits.check("bytes for readers (node.memory_max)", common_->read_budget->used,
+               common_->read_budget->bytes_max);
+  DescriptorWatch::check_limit(limits);
+  return limits;
+}
+
 void Host::route_direct() {
   for (const DirectMessage& message : core_->take_direct())
     if (!requests_->on_direct(now_, message) && !queues_->on_direct(now_, message) &&
-        !topics_->on_direct(now_, message) && !reports_->on_direct(now_, message))
+        !topics_->on_direct(now_, message) && !reports_->on_direct(now_, message) &&
+        !keys_->on_direct(now_, message))
       note_drop({DropReason::unknown_kind, message.topic, message.from, 1});
 }
 
@@ -511,8 +542,9 @@ Result<void, Errc> Host::remove_topic(std::string_view name) {
 
 void Host::arm() {
   if (phase_ == Phase::ended) return;
-  const Time due = std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(),
-                             reports_->next_deadline(), calls_.next_deadline(), hand_over_at_});
+  const Time due =
+      std::min({core_->next_deadline(), queues_->next_deadline(), requests_->next_deadline(),
+                reports_->next_deadline(), keys_->next_deadline(), calls_.next_deadline(), hand_over_at_});
   if (armed_ <= due && armed_ > now_) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
   if (due != never) Loop::restart(timer_, due - now_);

@@ -45,6 +45,8 @@
 
 namespace boato {
 
+class KeyService;
+
 // What a peer is made from, all of it checked.
 struct HostParts {
   Options options;
@@ -88,6 +90,7 @@ class Host {
   [[nodiscard]] NodeReporter& reporter() { return *reporter_; }
   [[nodiscard]] ReportExchange& reports() { return *reports_; }
   [[nodiscard]] LocalRequests& requests() { return *requests_; }
+  [[nodiscard]] KeyService& keys() { return *keys_; }
   [[nodiscard]] const NetworkMonitor& monitor() const { return *monitor_; }
   [[nodiscard]] AccessKeeper& access() { return *access_; }
   [[nodiscard]] HostLog& log() { return *log_; }
@@ -129,6 +132,7 @@ class Host {
   void turn();       // the end of what a callback began
   void carry_out();  // effects, until there are none
   void route_direct();
+  [[nodiscard]] TightLimits tight_limits() const;
   [[nodiscard]] bool lacks_room(TopicTag topic) const;
   void arm();
   void tick();
@@ -170,6 +174,7 @@ class Host {
   std::unique_ptr<NodeReporter> reporter_;
   std::unique_ptr<ReportExchange> reports_;
   std::unique_ptr<LocalRequests> requests_;
+  std::unique_ptr<KeyService> keys_;
   std::unique_ptr<SeedList> seeds_;
   std::unique_ptr<OwnAddresses> own_addresses_;
   std::unique_ptr<Discovery> discovery_;  // null unless network.discover is set

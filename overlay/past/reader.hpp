@@ -115,6 +115,8 @@ class PastReader {
   [[nodiscard]] Seq limited(const Track& t, Seq upto) const {
     return bounded_ ? std::min(upto, t.mark) : upto;
   }
+  // The first tracks with a hole, up to a few requests' worth of those that are due. This bounds a step.
+  [[nodiscard]] std::vector<Track*> next_open(Time now) const;
   void know(Time now, Track& t, Seq upto);
   void mark(Track& t, Seq upto);
   void want(Time now, Track& t, Seq upto, Duration after);
@@ -123,6 +125,9 @@ class PastReader {
   void take(Time now, Track& t, const wire::BatchView& batch, const EventRef& bytes, std::uint8_t hops,
             Effects& fx);
   void take_value(const wire::BatchView& batch, const EventRef& bytes, std::uint64_t index, Effects& fx);
+  [[nodiscard]] std::size_t buffer_bytes_max() const {
+    return std::min(context_.config.cached_bytes, buffered_.allowance());
+  }
   void wake(Time at) { due_ = std::min(due_, at); }
   void end_place(Time now);
   void take_starts(Time now, std::span<const StreamSpan> spans, bool first, Effects& fx);
@@ -161,7 +166,9 @@ class PastReader {
   [[nodiscard]] bool wants_names(Time now) const;
   void ask_starts(Time now, Effects& fx);
   void ask_values(Time now, Effects& fx);
-  void from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
+  // Returns the bytes that it has delivered.
+  std::size_t from_cache(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
+                         Effects& fx);
   void give_up(Time now, Effects& fx);
   // All holes of the history are as old as the reader, so their waits for the judge do not add up.
   [[nodiscard]] bool has_searched(Time now, Time since) const {
@@ -173,10 +180,9 @@ class PastReader {
   const ReaderId id_;
   PastStart start_;
   Rng rng_;
-  std::vector<Track> tracks_;  // by key
-  std::size_t last_ = 0;       // found last
-  std::size_t behind_ = 0;     // tracks whose past is not handed out
-  std::size_t open_ = 0;       // tracks with a hole that is wanted
+  std::map<StreamKey, Track> tracks_;
+  std::size_t behind_ = 0;            // tracks whose past is not handed out
+  std::map<StreamKey, Track*> open_;  // tracks with a hole that is wanted
   // Causal order only, by stream.
   std::map<StreamTag, StreamKey> names_;         // of tracks_
   std::set<StreamTag> waiting_;                  // those with an `after`
@@ -189,12 +195,11 @@ class PastReader {
   bool lacks_stream_ = false;  // A stream in strange_ is lost, and its gap is not reported yet.
   // Streams that the topic knows and no replica has named yet, by rising tag.
   struct Unnamed {
-    StreamTag tag;
     Seq upto;
     StreamKey key;
     bool named = false;  // the topic knows its key
   };
-  std::vector<Unnamed> unnamed_;
+  std::map<StreamTag, Unnamed> unnamed_;
   std::vector<StreamSpan> early_;  // live events of streams that nobody has named yet
   StartAnswers gathered_{context_.config.streams_max};
   std::vector<StreamSpan> spans_;
@@ -213,7 +218,8 @@ class PastReader {
   std::optional<LinkId> asked_;
   Time asked_until_ = never, asked_due_ = never;
   bool asked_place_ = false;
-  ReadWindow window_;
+  ReadWindow window_{context_.config.budget};
+  ReadShare buffered_{context_.config.budget};
   bool answer_is_empty_ = true;
   Time asks_all_until_{};  // a near replica has failed, so the distant ones take their turns too
   unsigned silent_ = 0;    // questions in a row without an answer

@@ -56,7 +56,7 @@ bool OrderLog::hold(const StreamKey& key, Seq first, Seq upto, std::span<const w
   auto at = streams_.find(key);
   if (at == streams_.end()) {
     if (crowded() && is_over(key)) return true;
-    if (streams_.size() >= 2 * streams_max_) return false;
+    if (streams_.size() >= 2 * capacity_) return false;
     at = streams_.emplace(key, Stream{std::max(first, Seq{1}), {}, {}}).first;
   }
   if (upto <= at->second.held) return true;
@@ -99,6 +99,7 @@ void OrderLog::number_pending(const OrderEpoch& epoch, std::uint64_t entries, st
         e.group = next.group;
         // 516: judged here and now, by what is decided
         e.only_as = BOATO_MUTANT(516) && next.only_as == number_at(commit_ + 1) ? 0 : next.only_as;
+        if (resolver_ && e.only_as != 0) e.only_as = resolver_(e.stream, next);
       } else if (next.seq.raw() - e.first.raw() < e.count) {
         e.count = static_cast<std::uint32_t>(next.seq.raw() - e.first.raw());
       }
@@ -158,7 +159,7 @@ bool OrderLog::follows(const Entry& e) const {
   if (e.only_as != 0 && (e.count != 1 || e.group.count != 0)) return false;
   const auto at = streams_.find(e.stream);
   if (at != streams_.end() && at->second.known()) return e.first == next(at->second.numbered);
-  return !is_over(e.stream) && streams_.size() < 4 * streams_max_;  // no honest holder makes more
+  return !is_over(e.stream) && streams_.size() < 4 * capacity_;  // no honest holder makes more
 }
 
 void OrderLog::append(const Entry& e) {
@@ -196,8 +197,11 @@ void OrderLog::cut(std::uint64_t from) {
     if (s.stream)
       change(*s.stream, [&](Stream& stream) {
         stream.numbered = s.before;
+        // A resolved number is valid only behind the entries that its leader saw.
+        const bool may_be_resolved = resolver_ && s.only_as != 0 && !s.refused;
         if (s.only_as != 0 || s.group.count != 0)
-          stream.conditions.insert(stream.conditions.begin(), {s.first, s.only_as, s.group});
+          stream.conditions.insert(stream.conditions.begin(),
+                                   {s.first, may_be_resolved ? UINT64_MAX : s.only_as, s.group});
       });
     if (s.stream && s.before == Seq{}) opened.push_back(s.stream->first.publisher);
     next_number_ = s.number;

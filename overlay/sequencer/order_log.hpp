@@ -38,11 +38,17 @@ struct LogState {
 
 class OrderLog {
  public:
-  OrderLog(std::size_t streams_max, std::size_t starts_max)
-      : streams_max_{streams_max}, starts_max_{starts_max} {}
+  // The owner may admit up to `capacity` streams, even if has_room_for() is false.
+  OrderLog(std::size_t streams_max, std::size_t starts_max, std::size_t capacity = 0)
+      : streams_max_{streams_max}, starts_max_{starts_max}, capacity_{std::max(capacity, streams_max)} {}
 
   // Only for an empty log.
   void set_first_number(std::uint64_t number) { next_number_ = number; }
+
+  // Returns the number that the entry of a conditional event demands. It may depend on the whole log.
+  using ConditionResolver = std::function<std::uint64_t(const StreamKey&, const wire::Condition&)>;
+  // If one voter of a topic changes conditions, all need a resolver before they get entries.
+  void set_resolver(ConditionResolver resolver) { resolver_ = std::move(resolver); }
 
   // Payload of one stream is held from `first` to `upto`, without a hole. `conditions`: of its events, by
   // rising seq, those that are new here at least. False: no room for the stream.
@@ -178,13 +184,14 @@ class OrderLog {
   void forget(const PeerId& publisher);
   void look_again(const PeerId& publisher);
 
-  const std::size_t streams_max_, starts_max_;
+  const std::size_t streams_max_, starts_max_, capacity_;
   std::map<StreamKey, Stream> streams_;
   std::vector<Named*> forgotten_;  // by rising entry
   std::size_t pending_ = 0;        // streams with events that have no number
   Ring<Named*> queue_;             // at least those, each once
   Ring<Slot> slots_;
   ProducerTable producers_;
+  ConditionResolver resolver_;
   Incarnation horizon_;
   LogState base_;  // without its streams and producers
   std::vector<Seated> seats_;

@@ -28,6 +28,7 @@ namespace boato {
 
 class Host;
 class PartitionWatch;
+struct ReadBudget;
 
 struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   PeerId id;
@@ -47,6 +48,7 @@ struct PeerCommon : std::enable_shared_from_this<PeerCommon> {
   OutboxGate disk_outbox;
   std::atomic<bool> is_offline{false};
   std::shared_ptr<OutboxHub> outboxes;
+  std::shared_ptr<ReadBudget> read_budget;
   std::shared_ptr<DeliveryThread> delivery;
   std::shared_ptr<BatchHome> home = std::make_shared<BatchHome>();
   std::atomic<std::uint64_t> refused_full{0};   // would_block answers
@@ -100,6 +102,9 @@ struct TopicAccess {
   // The same with the payload, the time and the expiry of `old`.
   static Result<Publication> republish(const Topic& topic, const wire::EventView& old,
                                        const PublishOptions& options, Bytes target);
+  // Events with other keys need not break PublishOptions::expect.
+  static Result<Publication> publish_for_key(const Topic& topic, Bytes payload,
+                                             const PublishOptions& options);
   // Into the topic of a queue. The payload may exceed its limit by the envelope. `verdicts` may be null.
   static Result<Publication> put(const std::shared_ptr<TopicHandle>& queue, Bytes payload,
                                  const PublishOptions& options, bool wait, std::size_t envelope_bytes,
