@@ -108,6 +108,9 @@ set(host_sources
   host/inspect/routing_metrics.cpp
   host/inspect/state_log.cpp
   host/inspect/survey.cpp
+  host/keys/key_index.cpp
+  host/keys/key_server.cpp
+  host/keys/key_service.cpp
   host/net/acceptor.cpp
   host/net/address_choice.cpp
   host/net/beacon.cpp

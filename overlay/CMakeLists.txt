@@ -256,6 +256,7 @@ target_sources(boato PRIVATE
   core/fleet/vote_round.cpp
   core/inspect/inspector.cpp
   core/inspect/readiness.cpp
+  core/inspect/tight_limits.cpp
   core/inspect/view_exchange.cpp
   core/inspect/vital_signs.cpp
   core/leaves/record_feed.cpp
@@ -277,6 +278,7 @@ target_sources(boato PRIVATE
   core/per_topic/topic_readers.cpp
   core/replicas/catch_up_survey.cpp
   core/replicas/handover.cpp
+  core/replicas/key_conditions.cpp
   core/replicas/local_replicas.cpp
   core/replicas/lost_replicas.cpp
   core/replicas/order_channels.cpp

@@ -170,7 +170,9 @@ void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer)
   }
   TopicState* topic = core->topics.edit(wish.topic);
   if (!topic || !topic->replica()) return;
-  if (wish.reader == LocalReplicas::reader) return core->local_replicas.on_read(wish, answer);
+  if (wish.reader == LocalReplicas::reader ||
+      (wish.reader == LocalReplicas::value_reader && wish.to == LinkId{}))
+    return core->local_replicas.on_read(wish, answer);
   if (wish.reader == announcements_reader) {
     if (const TopicRecord* record = core->peer.directory.find(topic->application_topic().tag))
       on_last_announcements(topic->application_topic(), *record, answer);
@@ -660,6 +662,15 @@ void PeerCore::set_lag_test(std::function<bool(TopicTag)> lags) {
 }
 VitalSigns PeerCore::signs(const VitalSigns& before) const {
   return vital_signs(parts().last_step(), parts().topics, before);
+}
+TightLimits PeerCore::tight_limits() const {
+  TightLimits limits = find_tight_limits(parts().peer, parts().topics);
+  const RamStore& memory = parts().storage.memory();
+  limits.check("bytes of queues and logs in memory (node.memory_max)", memory.pinned_bytes(),
+               memory.pinned_bytes_max());
+  limits.check("patterns (limits.patterns_max)", parts().manager.pattern_count(),
+               parts().peer.config.patterns_max);
+  return limits;
 }
 const Membership& PeerCore::membership() const { return parts().peer.membership; }
 const Directory& PeerCore::directory() const { return parts().peer.directory; }

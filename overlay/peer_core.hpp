@@ -15,6 +15,7 @@
 #include "overlay/core/fleet/stop_risk.hpp"
 #include "overlay/core/inspect/peer_view.hpp"
 #include "overlay/core/inspect/readiness.hpp"
+#include "overlay/core/inspect/tight_limits.hpp"
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/core/inspect/vital_signs.hpp"
 #include "overlay/core/links/direct_message.hpp"
@@ -351,6 +352,7 @@ class PeerCore {
   // The cache keeps the events of a topic while this says that a local subscription lags.
   void set_lag_test(std::function<bool(TopicTag)> lags);
   [[nodiscard]] VitalSigns signs(const VitalSigns& before) const;
+  [[nodiscard]] TightLimits tight_limits() const;
   [[nodiscard]] const Membership& membership() const;
   [[nodiscard]] const Directory& directory() const;
   [[nodiscard]] const EventCache& cache() const;

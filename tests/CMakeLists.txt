@@ -227,6 +227,7 @@ if(BOATO_BUILD_TESTS)
     host/domain_test.cpp
     host/drops_test.cpp
     host/filter_test.cpp
+    host/key_value_test.cpp
     host/node_report_test.cpp
     host/foresight_test.cpp
     host/inputs_test.cpp
@@ -254,6 +255,14 @@ if(BOATO_BUILD_TESTS)
     host/units_test.cpp
     LINK boato_host PkgConfig::uv
   )
+  if(TARGET boato_host)
+    add_executable(test_many_publishers host/many_publishers.cpp)
+    target_include_directories(test_many_publishers PRIVATE ${PROJECT_SOURCE_DIR})
+    target_link_libraries(test_many_publishers PRIVATE
+      boato_host boato boato_warnings boato_msgpack PkgConfig::uv PkgConfig::sodium GTest::gmock_main)
+    add_test(NAME cli.many_publishers COMMAND test_many_publishers)
+    set_tests_properties(cli.many_publishers PROPERTIES LABELS "cli;slow" TIMEOUT 1800)
+  endif()
   boato_test(store
     store/check_test.cpp
     store/damage_test.cpp
@@ -339,6 +348,10 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(ordered_disk cli cli/ordered_disk.py)
     boato_script_test(logs cli cli/logs.py)
     boato_script_test(compaction cli cli/compaction.py)
+    boato_script_test(key_index cli cli/key_index.py)
+    boato_script_test(stalled_readers cli cli/stalled_readers.py)
+    boato_script_test(removed_topics cli cli/removed_topics.py)
+    boato_script_test(tight_limits cli cli/tight_limits.py)
     boato_script_test(uniform cli cli/uniform.py)
     boato_script_test(filters cli cli/filters.py)
     boato_script_test(routing cli cli/routing.py)
@@ -397,7 +410,7 @@ if(BOATO_BUILD_TESTS)
   foreach(suite IN ITEMS cli.admin cli.domains cli.fleet cli.full_disk cli.health cli.idle cli.inputs cli.lifecycle
                          cli.many_names cli.many_topics cli.nodes cli.outsiders cli.queue_examples cli.queue_faults
                          cli.replacement cli.request_reply cli.routing cli.swarm32 cli.backup_property cli.restore cli.restarts
-                         networks.direct networks.distance networks.relayed walk.seeds)
+                         cli.stalled_readers networks.direct networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
     endif()
@@ -416,7 +429,7 @@ if(BOATO_BUILD_TESTS)
     get_directory_property(tools DIRECTORY ../tools BUILDSYSTEM_TARGETS)
   endif()
   list(FILTER tools INCLUDE REGEX "^(example-.*|boato-(sim|topo|check-order|bench-store))$")
-  foreach(program IN LISTS tools ITEMS boato_node boato_c test_actor)
+  foreach(program IN LISTS tools ITEMS boato_node boato_c test_actor test_many_publishers)
     if(TARGET ${program})
       add_dependencies(programs ${program})
     endif()

@@ -84,6 +84,16 @@ void check_report(const Overlay& overlay, const report::Node& report, const Subj
                     " cannot be delivered, because " + each.obstacle + '.',
            .remedy = "Remove the cause, or run 'boato outbox export' and 'boato outbox discard' on the host.",
            .may_be_brief = true});
+  for (const report::Limit& limit : report.limits)
+    out.push_back({.kind = "limit_near",
+                   .title = "Limit nearly reached",
+                   .subjects = {node},
+                   .cause = (limit.topic.empty() ? "It" : "Topic " + limit.topic) + " has " +
+                            std::to_string(limit.used) + " of " + std::to_string(limit.most) + ' ' +
+                            limit.what + '.',
+                   .remedy = "Raise the named setting, or use less. Streams end with their retention, and "
+                             "publishing through a node adds none.",
+                   .may_be_brief = true});
   for (const PeerId& clone : report.cloned)
     out.push_back({"shared_identity",
                    "Shared identity",

@@ -276,6 +276,11 @@ void Holder::rise(KeptStream& kept) {
 
 void Holder::tell(Effects& fx) {
   if (news_.empty() || (context_.lost && *context_.lost)) return;
+  std::erase_if(news_, [&](StreamTag tag) {
+    KeptStream& kept = *kept_.find(tag);
+    kept.told = true;
+    return !context_.links.find(kept.key.publisher);
+  });
   std::ranges::sort(news_, {}, [&](StreamTag tag) { return kept_.find(tag)->key; });
   std::array<std::byte, held_room> room;
   HaveWriter writer{room};
@@ -286,8 +291,7 @@ void Holder::tell(Effects& fx) {
     writer = HaveWriter{room};
   };
   for (const StreamTag tag : news_) {
-    KeptStream& kept = *kept_.find(tag);
-    kept.told = true;
+    const KeptStream& kept = *kept_.find(tag);
     if (!link || link->peer != kept.key.publisher) {
       send();
       link = context_.links.find(kept.key.publisher);
@@ -302,8 +306,7 @@ void Holder::tell(Effects& fx) {
 }
 
 void Holder::on_link_up(const LinkInfo& link) {
-  for (KeptStream& kept : kept_.all())
-    if (kept.key.publisher == link.peer) note(kept);
+  kept_.each_of(link.peer, [this](KeptStream& kept) { note(kept); });
 }
 
 // --- reading

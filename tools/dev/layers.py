@@ -63,7 +63,7 @@ FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "start", "receive", "publish", "leaves", "."],
     "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "delivery", "topics", "consensus",
                      "directory", "leaves", "outbox", "fleet", "links", "inspect", "dispatch", "."],
-    "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "inspect", ".", "api", "backup"],
+    "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "keys", "inspect", ".", "api", "backup"],
     "node": ["format", "config", "health", "server", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "names", "campaign", "mutation", "."],
 }

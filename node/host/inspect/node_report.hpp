@@ -152,6 +152,13 @@ struct LogGroup {
       Fields<&LogGroup::protocol, &LogGroup::name, &LogGroup::members, &LogGroup::positions>{};
 };
 
+// As in TightLimit.
+struct Limit {
+  std::string what, topic;
+  std::uint64_t used = 0, most = 0;
+  static constexpr auto fields = Fields<&Limit::what, &Limit::topic, &Limit::used, &Limit::most>{};
+};
+
 struct Node {
   std::uint64_t incarnation = 0, wall_us = 0, monotonic_us = 0;
   bool guest = false;
@@ -170,11 +177,12 @@ struct Node {
   std::vector<Leaf> leaves{};
   std::vector<OutboxTopic> outbox{};
   std::vector<LogGroup> log_groups{};
+  std::vector<Limit> limits{};
   static constexpr auto fields =
       Fields<&Node::incarnation, &Node::wall_us, &Node::monotonic_us, &Node::guest, &Node::published,
              &Node::sent_bytes, &Node::store, &Node::topics, &Node::queues, &Node::gateways, &Node::incidents,
              &Node::cloned, &Node::history, &Node::members, &Node::refusal, &Node::founds_alone,
-             &Node::is_leaf, &Node::leaves, &Node::outbox, &Node::log_groups>{};
+             &Node::is_leaf, &Node::leaves, &Node::outbox, &Node::log_groups, &Node::limits>{};
 };
 
 [[nodiscard]] std::string encode(const Question& question);

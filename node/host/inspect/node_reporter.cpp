@@ -101,6 +101,8 @@ report::Node NodeReporter::answer(Time now, const PeerId& asker, const report::Q
 void NodeReporter::add_summary(Time now, report::Node& node) {
   if (store_) node.store = report_store(*store_);
   node.founds_alone = founds_alone_;
+  for (const TightLimit& limit : tight_limits_().found)
+    node.limits.push_back({limit.what, limit.topic, limit.used, limit.most});
   for (TopicView& view : core_.topics())
     if (auto& replica = node.topics.emplace_back(report_topic(view)).replica)
       replica->remaining_s = static_cast<std::uint64_t>(healing_.remaining(view.tag).value_or(Duration{}) /

@@ -32,6 +32,7 @@ class NodeReporter {
   void set_gateways(std::vector<report::Gateway> gateways) { gateways_ = std::move(gateways); }
   void set_log_groups(std::vector<report::LogGroup> groups) { log_groups_ = std::move(groups); }
   void set_founds_alone(bool founds) { founds_alone_ = founds; }
+  void set_limit_source(std::function<TightLimits()> source) { tight_limits_ = std::move(source); }
   void on_notice(Time now, const TopicNotice& notice);
   void tick(Time now);
 
@@ -47,6 +48,7 @@ class NodeReporter {
   const HostStore* store_;
   const HealingWatch& healing_;
   bool founds_alone_ = false;
+  std::function<TightLimits()> tight_limits_;
   const HostInspector::CoreCounters& core_counters_;
   std::vector<report::Gateway> gateways_;
   std::vector<report::LogGroup> log_groups_;
