@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/replicas/key_conditions.hpp"
 
+#include <boato/compaction.hpp>
+
 #include "overlay/core/replicas/voter_releases.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/target.hpp"
@@ -47,8 +49,7 @@ bool is_key_unchanged(const PeerContext& peer, const TopicState& topic, Bytes ke
   return true;
 }
 
-}  // namespace
-
+// It keeps the condition if the cache lacks an event.
 std::uint64_t resolve_key_condition(const PeerContext& peer, const TopicState& topic, const StreamKey& stream,
                                     const wire::Condition& condition) {
   wire::EventExt own{.only_as = condition.only_as};
@@ -66,6 +67,15 @@ std::uint64_t resolve_key_condition(const PeerContext& peer, const TopicState& t
                      all_voters_have(peer, topic.replication->set, wire::flag_indexes) &&
                      is_key_unchanged(peer, topic, own.key, own.only_as);
   return holds ? number : own.only_as;
+}
+
+}  // namespace
+
+void resolve_key_conditions(const PeerContext& peer, TopicState& topic) {
+  if (!topic.voter() || !is_compacted(topic.contract())) return;
+  topic.voter()->set_resolver([&peer, &topic](const StreamKey& stream, const wire::Condition& condition) {
+    return resolve_key_condition(peer, topic, stream, condition);
+  });
 }
 
 }  // namespace boato

@@ -7,8 +7,7 @@
 
 namespace boato {
 
-// The OrderLog::ConditionResolver of a compacted topic. It keeps the condition if the cache lacks an event.
-[[nodiscard]] std::uint64_t resolve_key_condition(const PeerContext& peer, const TopicState& topic,
-                                                  const StreamKey& stream, const wire::Condition& condition);
+// Gives the voter of a compacted topic its resolver. An update of the contract can make a topic compacted.
+void resolve_key_conditions(const PeerContext& peer, TopicState& topic);
 
 }  // namespace boato

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/replicas/order_channels.hpp"
 
-#include <boato/compaction.hpp>
-
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/replicas/key_conditions.hpp"
@@ -172,10 +170,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
                   topic.replication->number);
     o.voter()->set_genesis(record.genesis_hash);
     o.voter()->set_first_number(record.first_number);
-    if (is_compacted(record.contract))
-      o.voter()->set_resolver([this, &topic](const StreamKey& stream, const wire::Condition& condition) {
-        return resolve_key_condition(peer_, topic, stream, condition);
-      });
+    resolve_key_conditions(peer_, topic);
     if (promise.empty()) o.voter()->set_founders(record.founder_incarnations);
     // The earlier voter of this process has lost its promises with the store.
     if (topic.on_disk() && storage_.replacement()) o.voter()->continue_incarnation(*storage_.replacement());

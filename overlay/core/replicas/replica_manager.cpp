@@ -6,6 +6,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/key_conditions.hpp"
 #include "overlay/core/replicas/stream_holes.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
 #include "overlay/membership/log_start.hpp"
@@ -215,6 +216,7 @@ void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicReco
   Replication& r = *topic.replication;
   storage_.journal_of(topic).set_retention(r.holder->log(), topic.id, retention_of(topic));
   if (topic.contract().hold == Hold::checkpoint) r.holder->pin();
+  resolve_key_conditions(peer_, topic);
   trim_to_log_start(now, topic, record);
   save_record(topic, &record);
   if (r.succession) r.succession->want(now, topic.contract().replicas);
