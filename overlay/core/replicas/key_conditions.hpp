@@ -3,6 +3,7 @@
 // read. The leader gives it the next number instead if no event since then has its key.
 #pragma once
 
+#include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/base/topic_state.hpp"
 
 namespace boato {

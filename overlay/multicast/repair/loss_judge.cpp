@@ -96,15 +96,13 @@ bool LossJudge::may_deny(Time now, StreamTag stream, Seq last) const {
   if (const auto search = inquiries_.find({stream});
       !kept && search != inquiries_.end() && now - search->second.since < context_.config.search_least / 2)
     return false;
-  if (context_.decided || context_.to_all || (kept && last <= kept->stored.frontier())) return true;
-  const auto key = kept ? kept->key : holders_.publisher_of(stream);
-  if (!key) return true;
-  const PeerId& publisher = key->publisher;
+  if (!kept || context_.decided || context_.to_all || last <= kept->stored.frontier()) return true;
+  const PeerId& publisher = kept->key.publisher;
   if (const Gone* gone = context_.roster.find_gone(publisher))
-    return !holders_.may_run(*key) || now - gone->since >= holders_.horizon();
+    return !holders_.may_run(kept->key) || now - gone->since >= holders_.horizon();
   // A running publisher fills a hole, or denies it to this replica.
   if (context_.roster.find(publisher))
-    return !kept || !holders_.may_run(*key) || last >= kept->stored.highest() ||
+    return !holders_.may_run(kept->key) || last >= kept->stored.highest() ||
            is_denied_by(publisher, stream, last);
   // A restarted replica does not know which of its former members have ended.
   return context_.links.find(publisher) || now - std::min(now, opened_at_) >= holders_.horizon();
@@ -203,11 +201,6 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
-    // A single replica may remember a publisher that this reader has never seen, and withhold its denial.
-    if (context_.on_disk && inquiry.subject.kind == Kind::stored && !is_committed && !has_expired &&
-        !(*inquiry.publisher && holders_.entry_of((*inquiry.publisher)->publisher)))
-      std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
-                           [&](const PeerId& replica) { return context_.links.find(replica) != nullptr; });
   }
   const bool only_linked = has_expired || inquiry.first <= inquiry.evicted || BOATO_MUTANT(212);
   std::erase_if(peers, [&](const PeerId& peer) {
