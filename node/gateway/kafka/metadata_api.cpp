@@ -76,8 +76,8 @@ Async<TopicDescription> MetadataApi::describe(const Call& call, std::string name
   auto next = known.begin();
   const Brokers live = brokers(call);
   for (const std::string& log : names)
-    topic.partitions.push_back(describe_partition(
-        live, topic, next != known.end() && next->name == log ? std::move(*next++) : TopicInfo{}));
+    topic.partitions.push_back(
+        describe_partition(live, topic, next != known.end() && next->name == log ? *next++ : TopicInfo{}));
   co_return topic;
 }
 
