@@ -52,7 +52,8 @@ bool is_key_unchanged(const PeerContext& peer, const TopicState& topic, Bytes ke
 // It keeps the condition if the cache lacks an event.
 std::uint64_t resolve_key_condition(const PeerContext& peer, const TopicState& topic, const StreamKey& stream,
                                     const wire::Condition& condition) {
-  wire::EventExt own{.only_as = condition.only_as};
+  wire::EventExt own;
+  own.only_as = condition.only_as;
   const bool concerns_key =
       all_cached_events(peer, topic, stream, {condition.seq, condition.seq},
                         [&](std::uint32_t flags, const wire::EventExt& ext) {
