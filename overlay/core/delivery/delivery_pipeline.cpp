@@ -270,6 +270,8 @@ void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const 
     if (lost.why == Puller::Lost::Why::before_us && !topic.delivery.total()) {
       topic.delivery.start_at(lost.stream, lost.range.last, peer_.fx);
     } else if (follows_uncommitted(topic, peer_.links, lost)) {
+      peer_.fx.count(Counter::events_lost, lost.range.count());
+      peer_.fx.drop(DropReason::lost, topic.tag, lost.key.publisher, lost.range.count());
       topic.multicast.report_unproven(now, peer_.fx);
       topic.delivery.on_gap(lost.stream, lost.key, lost.range, GapReason::not_for_you, peer_.fx);
     } else {

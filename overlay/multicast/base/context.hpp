@@ -17,7 +17,6 @@
 namespace boato {
 
 // What the parts of one topic's multicast look at. All of it outlives them.
-
 struct MulticastContext {
   const MulticastConfig& config;
   const Self& self;

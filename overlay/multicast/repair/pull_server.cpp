@@ -77,7 +77,7 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
         fx.drop(DropReason::put_off, context_.tag, from.peer);
         break;
       }
-      if (const auto head = absent_head(context_, *stream, run); head && requested == run.count())
+      if (const auto head = requested == run.count() ? absent_head(context_, *stream, run) : std::nullopt)
         not_cached(entry.tag, seq_before(run.first), std::span{&*head, 1});
       if (!answer_from_cache(*stream, run, answer, fx))
         not_cached(entry.tag, seq_before(run.first), std::span{&run, 1});
