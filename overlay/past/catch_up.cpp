@@ -35,6 +35,11 @@ bool CatchUp::Need::is_lacked_by(const PeerId& source, Seq last) const {
   return at != lacks.end() && at->second.upto >= last;
 }
 
+Seq CatchUp::Need::denied_by(const PeerId& source) const {
+  const auto at = lacks.find(source);
+  return at != lacks.end() && at->second.is_proven ? at->second.upto : Seq{};
+}
+
 void CatchUp::Need::postpone(Time now) {
   ++tries;
   due = now + catch_up_retry * (tries <= 10 ? 1 : tries <= 16 || is_refused ? 10 : 120);
@@ -319,13 +324,13 @@ bool CatchUp::on(Time now, const LinkInfo& from, const wire::PastGive& give, con
   if (!body.empty()) ++request_->batches;
   for (const StreamSpan& span : expired) on_expired(now, span, (give.flags & wire::past_floor) != 0);
   if ((give.flags & wire::past_last) == 0) return true;
-  end_request(now, give);
+  end_request(now, from, give);
   due_ = now;
   on_deadline(now, fx);
   return true;
 }
 
-void CatchUp::end_request(Time now, const wire::PastGive& last) {
+void CatchUp::end_request(Time now, const LinkInfo& from, const wire::PastGive& last) {
   const Request request = *std::exchange(request_, std::nullopt);
   // A full queue drops batches and may still pass the end. Such an answer does not show what the source
   // lacks.
@@ -334,13 +339,16 @@ void CatchUp::end_request(Time now, const wire::PastGive& last) {
   const bool goes_on = place_ > 0 || (request.has_helped && (has_more || request.unserved.empty()));
   sources_.on_answer(request.source, goes_on);
   if (goes_on) return;
+  // Release 0.3.0 does not count its batches.
+  const bool is_proven = (from.flags & wire::flag_denials) != 0 || (last.flags & wire::past_absent) != 0;
   const std::vector<const LinkInfo*> linked = sources_.linked();
   for (const auto& entry : request.unserved) {
     const auto at = needs_.find(entry.first);
     if (at == needs_.end() || !context_.log.kept().find(entry.first)) continue;
     Need& need = at->second;
     const bool is_news = !has_more && !need.is_lacked_by(request.source, entry.second);
-    if (!has_more) need.lacks[request.source] = {entry.second, (last.flags & wire::past_damaged) != 0};
+    if (!has_more)
+      need.lacks[request.source] = {entry.second, (last.flags & wire::past_damaged) != 0, is_proven};
     judge_damage(entry.first, need);
     const bool all_lack = std::ranges::all_of(linked, [&](const LinkInfo* source) {
       return need.is_lacked_by(source->peer, entry.second) || sources_.is_silent(source->peer);
@@ -354,8 +362,7 @@ void CatchUp::end_request(Time now, const wire::PastGive& last) {
 void CatchUp::judge_damage(StreamTag stream, const Need& need) {
   Seq upto = need.upto;
   for (const PeerId& replica : context_.replicas.voters())
-    if (replica != context_.self.id)
-      upto = std::min(upto, need.lacks.contains(replica) ? need.lacks.at(replica).upto : Seq{});
+    if (replica != context_.self.id) upto = std::min(upto, need.denied_by(replica));
   context_.log.on_destroyed(stream, std::max(upto, stored(stream).destroyed_upto));
 }
 
@@ -371,7 +378,7 @@ bool CatchUp::has_all_of(std::span<const PeerId> peers, StreamTag stream, Seq up
   for (std::size_t i = 0; i < kept.in_flight.size(); ++i)
     if (kept.in_flight[i].first <= upto) return false;
   return std::ranges::all_of(peers, [&](const PeerId& peer) {
-    return need.is_lacked_by(peer, upto) && !need.lacks.at(peer).may_end;
+    return need.denied_by(peer) >= upto && !need.lacks.at(peer).may_end;
   });
 }
 
@@ -407,7 +414,7 @@ CatchUp::Progress CatchUp::progress() const {
     const bool may_come = context_.reads_history
                               ? std::ranges::any_of(linked,
                                                     [&](const LinkInfo* source) {
-                                                      return !need.is_lacked_by(source->peer, need.upto) &&
+                                                      return need.denied_by(source->peer) < need.upto &&
                                                              !sources_.is_silent(source->peer);
                                                     })
                               : need.tries < 2;

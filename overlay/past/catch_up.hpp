@@ -72,7 +72,8 @@ class CatchUp {
   // A source could supply none of the missing events up to here.
   struct Lack {
     Seq upto;
-    bool may_end = false;  // It repairs some of them itself.
+    bool may_end = false;   // It repairs some of them itself.
+    bool is_proven = true;  // No batch of its answer was dropped on the way.
   };
   struct Need {
     Seq upto;
@@ -84,6 +85,7 @@ class CatchUp {
     std::map<PeerId, Lack> lacks;
 
     [[nodiscard]] bool is_lacked_by(const PeerId& source, Seq last) const;
+    [[nodiscard]] Seq denied_by(const PeerId& source) const;
     void postpone(Time now);
     // A source keeps sending events that the store does not take.
     [[nodiscard]] bool is_stuck() const { return repeats > 8; }
@@ -111,7 +113,7 @@ class CatchUp {
   [[nodiscard]] bool store(Time now, const LinkInfo& from, const EventRef& body, bool is_verified,
                            Effects& fx);
   void note_served(Time now, StreamTag stream);
-  void end_request(Time now, const wire::PastGive& last);
+  void end_request(Time now, const LinkInfo& from, const wire::PastGive& last);
   void abandon_request(Time now);
   void judge_damage(StreamTag stream, const Need& need);
 
