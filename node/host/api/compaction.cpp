@@ -92,12 +92,14 @@ void Compaction::note_key(const Event& event) {
   const CompactionPolicy& policy = rules_.policy;
   if (policy.keeps_outdated || (policy.delay > Duration{0} && event.time() > now - policy.delay))
     protected_from_ = std::min(protected_from_, event.number());
-  if (is_protected(event))
+  if (is_protected(event)) {
     ++protected_;
-  else if (is_tombstone(event) && event.time() < now - policy.tombstones_for)
+  } else if (is_tombstone(event) && event.time() < now - policy.tombstones_for) {
     newest_.erase(std::string{event.key()});
-  else
+    purged_ = std::max(purged_, event.number());
+  } else {
     newest_[std::string{event.key()}] = event.number();
+  }
 }
 
 void Compaction::copy_if_newest(const Event& event) {
@@ -156,6 +158,8 @@ ApiCall<void> Compaction::scan(Visit visit) {
         co_await peer_.host->calls().until(arrived, deadline_after(peer_, compaction_stall_max));
     if (!in_time) co_return Error{Errc::timeout, "the replicas do not send the history"};
     if (!items) co_return items.error();
+    const Feed* feed = peer_.host->topics().subscriptions().find_feed(&SubscriptionAccess::state(*history));
+    if (feed && feed->compacted) purged_ = std::max(purged_, feed->compacted->purged());
     for (const Item& item : *items) {
       const auto complete = take(item, visit);
       if (!complete) co_return complete.error();
@@ -193,9 +197,9 @@ Result<void> Compaction::send_part() {
   if (is_outdated()) return Error{Errc::conflict, "the policy or the replicas have changed meanwhile"};
   Result<void> result;
   driver_.send_next([&](const CheckpointDriver::Part& part) {
-    const PublishOptions options{
-        .content_type = role_ == Role::endorser ? endorsement_type : compacted_part_type,
-        .keep_from = part.keep_from};
+    PublishOptions options{.content_type = role_ == Role::endorser ? endorsement_type : compacted_part_type,
+                           .keep_from = part.keep_from};
+    if (purged_ > 0) options.attributes.push_back({purged_attribute, static_cast<std::int64_t>(purged_)});
     auto sent = TopicAccess::try_publish(topic_, part.data, options, target_nobody(), part_envelope_bytes);
     if (sent)
       unconfirmed_.push_back(std::move(*sent));

@@ -76,6 +76,7 @@ class Compaction {
   std::unordered_map<std::string, std::uint64_t> newest_;      // numbers by key
   std::uint64_t protected_from_ = UINT64_MAX, protected_ = 0;  // a number, and a count
   std::uint64_t events_ = 0, position_ = 0;
+  std::uint64_t purged_ = 0;  // See purged_attribute.
 
   Role role_ = Role::endorser;
   Topic topic_;

@@ -6,6 +6,17 @@
 #include <algorithm>
 
 namespace boato {
+namespace {
+
+std::uint64_t purged_before_part(const wire::EventView& part) {
+  std::vector<Attribute> attributes;
+  if (!wire::decode_attributes(part.attributes, attributes)) return 0;
+  const auto found = std::ranges::find(attributes, purged_attribute, &Attribute::name);
+  const auto* number = found == attributes.end() ? nullptr : std::get_if<std::int64_t>(&found->value);
+  return number && *number > 0 ? static_cast<std::uint64_t>(*number) : 0;
+}
+
+}  // namespace
 
 void CompactedHistory::on_events(const TopicRecord* record, SharedBatch* batch, std::uint32_t index,
                                  std::uint32_t count) {
@@ -49,7 +60,8 @@ void CompactedHistory::on_hidden(const TopicRecord* record, SharedBatch& batch, 
     const Bytes payload = batch.payload(index);
     if (ext.content_type == endorsement_type) endorsements_.add(*record, batch.publisher, number, payload);
     if (ext.content_type == compacted_part_type && endorsements_.admit(*record, batch.publisher, payload))
-      if (const auto part = CompactedPart::decode(payload)) restore(batch, *part);
+      if (const auto part = CompactedPart::decode(payload))
+        restore(batch, *part, purged_before_part(batch.view(index)));
     is_released_ = is_released_ || ext.keep_from >= end_;
     end_restoring_if_due();
   }
@@ -65,18 +77,25 @@ void CompactedHistory::end_restoring_if_due() {
 }
 
 // A part of any checkpoint will do, even of an unfinished one: what it omits has a successor in the log.
-void CompactedHistory::restore(SharedBatch& batch, const CompactedPart& part) {
+void CompactedHistory::restore(SharedBatch& batch, const CompactedPart& part, std::uint64_t purged) {
   if (part.after >= next_) return;
+  if (purged > purged_ && (has_delivered_ || (is_durable_ && next_ > 1))) missed_ = purged;
+  purged_ = std::max(purged_, purged);
   for (const CompactedPart::Survivor& survivor : part.survivors) {
     if (survivor.number < next_ || survivor.number >= end_) continue;
-    skip_to(survivor.number, Gap::Reason::not_for_you);
+    skip_removed(survivor.number);
     Event event =
         batch.home->lend_event(batch.bytes, survivor.event, batch.topic, survivor.id, survivor.number);
     EventAccess::shared(event)->generation = batch.generation;
     send(Run{std::move(event), 1});
     ++next_;
   }
-  skip_to(std::min(part.upto, end_ - 1) + 1, Gap::Reason::not_for_you);
+  skip_removed(std::min(part.upto, end_ - 1) + 1);
+}
+
+void CompactedHistory::skip_removed(std::uint64_t end) {
+  skip_to(std::min(end, missed_ + 1), Gap::Reason::expired);
+  skip_to(end, Gap::Reason::not_for_you);
 }
 
 void CompactedHistory::skip_to(std::uint64_t number, Gap::Reason reason) {
@@ -104,6 +123,7 @@ void CompactedHistory::send(Step step) {
   while (start_us > 0 && index < end && batch->view(index).time_us < start_us) ++index;
   if (index == end) return;
   start_ = {};
+  has_delivered_ = true;
   batch->home->payloads().begin();  // it has the parsed payloads of another batch
   output_.events(batch, index, end - index);
 }

@@ -21,14 +21,17 @@ class CompactedHistory {
   };
 
   // The history begins with the first event that was published at `start` or later.
-  CompactedHistory(std::string topic, WallTime start, Output output)
-      : topic_{std::move(topic)}, start_{start}, output_{std::move(output)} {}
+  // A durable reader may have state from an earlier run.
+  CompactedHistory(std::string topic, WallTime start, bool is_durable, Output output)
+      : topic_{std::move(topic)}, start_{start}, output_{std::move(output)}, is_durable_{is_durable} {}
 
   // `record` is null if the topic was removed.
   void on_events(const TopicRecord* record, SharedBatch* batch, std::uint32_t index, std::uint32_t count);
   // `floor` is the lowest number that the replicas retain. `since` is that of the CompactionPolicy.
   void on_gap(const Gap& gap, std::uint64_t floor, std::uint64_t since);
   void on_status(Status status);
+  // The newest tombstone that the checkpoints read so far have omitted, or 0.
+  [[nodiscard]] std::uint64_t purged() const { return purged_; }
 
  private:
   struct Run {
@@ -40,7 +43,8 @@ class CompactedHistory {
   [[nodiscard]] bool is_restoring() const { return next_ < end_; }
   void on_hidden(const TopicRecord* record, SharedBatch& batch, std::uint32_t index);
   void end_restoring_if_due();
-  void restore(SharedBatch& batch, const CompactedPart& part);
+  void restore(SharedBatch& batch, const CompactedPart& part, std::uint64_t purged);
+  void skip_removed(std::uint64_t end);
   void skip_to(std::uint64_t number, Gap::Reason reason);
   void emit(Step step);
   void send(Step step);
@@ -48,6 +52,10 @@ class CompactedHistory {
   const std::string topic_;
   WallTime start_;  // the epoch once it is reached
   const Output output_;
+  const bool is_durable_;
+  bool has_delivered_ = false;
+  std::uint64_t purged_ = 0;
+  std::uint64_t missed_ = 0;  // The removed numbers up to here include a deletion that the reader needs.
   std::uint64_t next_ = 0, end_ = 0;  // the survivors among these numbers are awaited
   std::deque<Step> waiting_;
   Endorsements endorsements_;

@@ -14,6 +14,9 @@ namespace boato {
 
 inline constexpr std::string_view compacted_part_type = "application/vnd.boato.compacted";
 
+// An attribute of a part's event: the number of the newest tombstone that any checkpoint has omitted.
+inline constexpr std::string_view purged_attribute = "purged";
+
 struct CompactedPart {
   struct Survivor {
     std::uint64_t number = 0;

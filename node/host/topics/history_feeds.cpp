@@ -55,7 +55,7 @@ std::unique_ptr<CompactedHistory> compacted_history(Feed& feed, const FeedTopic&
     feed.tell(std::move(item));
   };
   const WallTime start{Duration{timed ? static_cast<Duration::rep>(options.from.value()) : 0}};
-  return std::make_unique<CompactedHistory>(feed.subscription().pattern(), start,
+  return std::make_unique<CompactedHistory>(feed.subscription().pattern(), start, !options.durable.empty(),
                                             CompactedHistory::Output{events, notice});
 }
 
