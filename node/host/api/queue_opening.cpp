@@ -231,7 +231,7 @@ ApiCall<void> remove_queue_call(PeerCommon& peer, std::string name) {
   const std::string topic = queue::topic_of(name);
   const std::string cursor = binding_cursor(core.directory().find(topic)->tag);
   std::vector<std::string> sources;
-  if (!existing->options.pattern.empty()) sources = disk_sources(core, existing->options.pattern);
+  if (!existing->options.pattern.empty()) sources = disk_sources(core, existing->options.pattern, topic);
   const auto removed = co_await remove_topic_call(peer, topic);
   if (!removed) co_return removed;
   // A cursor that stays behind only matters to a topic with hold cursors, whose info lists it.

@@ -34,7 +34,7 @@ void add_bindings(Job& job, const Declaration& queue, const queue::Origins& inta
   const PeerImpl& impl = PeerAccess::impl(job.peer);
   impl.common->inbox.call([&] {
     const PeerCore& core = impl.host->core();
-    for (const std::string& source : disk_sources(core, settings->pattern)) {
+    for (const std::string& source : disk_sources(core, settings->pattern, queue.name)) {
       const TopicRecord* carrier = core.domains().carrier(source);
       if (const auto dump = carrier ? dumps.find(carrier->name) : dumps.end(); dump != dumps.end())
         dump->second.add_binding((source == carrier->name ? "" : source + ": ") + binding_cursor(queue.tag),

@@ -203,7 +203,7 @@ class OverlayLoad {
     std::vector<std::string> others;
     impl.common->inbox.call([&] {
       const Domains& domains = impl.host->core().domains();
-      others = disk_sources(impl.host->core(), pattern);
+      others = disk_sources(impl.host->core(), pattern, bound.name);
       std::erase_if(others, [&](const std::string& source) {
         const TopicRecord* carrier = domains.carrier(source);
         return contents_.topics.contains(carrier ? carrier->name : source);

@@ -2,6 +2,7 @@
 #include "node/host/queues/binding.hpp"
 
 #include "node/host/delivery/subscription_state.hpp"
+#include "node/host/topics/known_partitions.hpp"
 #include "node/host/topics/unfinished_restore.hpp"
 #include "overlay/access/access_table.hpp"
 #include "overlay/base/prefix.hpp"
@@ -15,6 +16,18 @@ namespace {
 constexpr Duration sources_update_every = std::chrono::seconds{1};
 constexpr Duration unbound_poll = std::chrono::milliseconds{2};
 constexpr std::size_t binding_events_per_turn = 512;
+
+// A consumer group has a queue of its own for each partition.
+std::vector<std::string> added_partitions(const PeerCore& core, std::string_view pattern,
+                                          std::string_view topic) {
+  std::vector<std::string> names;
+  if (has_wildcard(pattern) || queue::name_of(topic).starts_with("group/")) return names;
+  const PartitionLayout layout = known_partitions(core, std::string{pattern});
+  for (std::uint32_t index = layout.split ? 0 : 1; index < layout.count; ++index)
+    if (std::string name = layout.name_of(pattern, index); is_declared_topic(core, name))
+      names.push_back(std::move(name));
+  return names;
+}
 
 }  // namespace
 
@@ -73,6 +86,14 @@ std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pat
   return names;
 }
 
+std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pattern,
+                                      std::string_view queue) {
+  std::vector<std::string> names = disk_sources(core, pattern);
+  for (std::string& name : added_partitions(core, pattern, queue))
+    if (!disk_sources(core, name).empty()) names.push_back(std::move(name));
+  return names;
+}
+
 // The start position of the options applies only to the topics that are older than the queue.
 Start Binding::start_in(const std::string& source, bool bound) const {
   const TopicRecord* queue = core_.directory().find(queue_);
@@ -84,11 +105,11 @@ Start Binding::start_in(const std::string& source, bool bound) const {
 
 // The creator chooses where dead messages go. A grant that has only expired still counts, so that a queue
 // outlives the guest that created it.
-bool Binding::creator_may_read() const {
+bool Binding::creator_may_read(std::string_view pattern) const {
   const TopicRecord* queue = core_.directory().find(queue_);
   if (!queue || !core_.access().has_authority()) return true;
   const Rights* grant = core_.access().grant_of(queue->creator);
-  return grant && grant->covers(Right::subscribe, options_.pattern);
+  return grant && grant->covers(Right::subscribe, pattern);
 }
 
 // A restored queue gets its old messages before any stored event.
@@ -103,18 +124,27 @@ void Binding::update_sources(Time now, const queue::Keeper& keeper) {
   reads_disk_ = keeper.leads() && keeper.serving();
   facts_ = {};
   is_complete_ = false;
-  if (!creator_may_read()) {
+  const std::vector<std::string> added = added_partitions(core_, options_.pattern, keeper.context().topic);
+  const auto barred =
+      std::ranges::find_if_not(added, [&](const auto& name) { return creator_may_read(name); });
+  if (barred != added.end())
+    keeper.context().port.warn("queue.stalled", keeper.context().topic,
+                               "the grant of the queue's creator does not cover the partition " + *barred, 0);
+  if (!creator_may_read(options_.pattern)) {
     keeper.context().port.warn(
         "queue.stalled", keeper.context().topic,
         "the binding stops, because the grant of the queue's creator does not cover " + options_.pattern, 0);
     return stop(now);
   }
   const bool exact = !has_wildcard(options_.pattern);
-  const std::vector<std::string> names =
-      reads_disk_ || exact ? disk_sources(core_, options_.pattern) : std::vector<std::string>{};
+  std::vector<std::string> names = reads_disk_ || exact
+                                       ? disk_sources(core_, options_.pattern, keeper.context().topic)
+                                       : std::vector<std::string>{};
+  if (barred != added.end())
+    std::erase_if(names, [&](const std::string& name) { return !creator_may_read(name); });
   const bool bound = keeper.serving() && keeper.figures(now).bound;
 
-  const bool needs_live = !exact || names.empty();
+  const bool needs_live = !exact || std::ranges::count(names, options_.pattern) == 0;
   if (live_ && (live_->broken || !needs_live)) {
     topics_.unsubscribe(now, live_->subscription.get());
     live_.reset();
@@ -136,6 +166,26 @@ void Binding::update_sources(Time now, const queue::Keeper& keeper) {
       stored_.emplace(name, std::move(*source));
   }
   is_complete_ = (live_ || !needs_live) && (!reads_disk_ || stored_.size() == names.size());
+  follow_partitions(now, added);
+}
+
+void Binding::follow_partitions(Time now, std::span<const std::string> names) {
+  std::erase_if(partitions_, [&](const auto& entry) {
+    const bool stays =
+        !entry.second.broken && std::ranges::count(names, entry.first) > 0 && creator_may_read(entry.first);
+    if (!stays) topics_.unsubscribe(now, entry.second.subscription.get());
+    return !stays;
+  });
+  for (const std::string& name : names) {
+    const Contract& contract = core_.directory().find(name)->contract;
+    if (partitions_.contains(name) || !disk_sources(core_, name).empty() || !creator_may_read(name)) continue;
+    const bool replays = has_followed_ && wire::is_total(contract.order);
+    if (auto source = subscribe(now, name, replays ? Start::number(1) : Start::now(), false))
+      partitions_.emplace(name, std::move(*source));
+    else
+      is_complete_ = false;
+  }
+  has_followed_ = true;
 }
 
 const Binding::TopicFacts& Binding::facts_of(const Event& event) {
@@ -272,9 +322,11 @@ void Binding::run(Time now, queue::Keeper& keeper) {
   if (now >= update_at_ || reads_disk_ != (keeper.leads() && keeper.serving())) update_sources(now, keeper);
   if (live_) drain(*live_, keeper);
   for (auto& [name, source] : stored_) drain(source, keeper);
+  for (auto& [name, source] : partitions_) drain(source, keeper);
   report(now, keeper);
   const auto is_broken = [](const auto& entry) { return entry.second.broken; };
-  if (!is_complete_ || (live_ && live_->broken) || std::ranges::any_of(stored_, is_broken))
+  if (!is_complete_ || (live_ && live_->broken) || std::ranges::any_of(stored_, is_broken) ||
+      std::ranges::any_of(partitions_, is_broken))
     keeper.look_at(update_at_);
   if (update_at_ <= now) keeper.look_at(now);
   if (report_at_ > now) keeper.look_at(report_at_);
@@ -291,8 +343,10 @@ void Binding::review_sources() {
 void Binding::stop(Time now) {
   if (live_) topics_.unsubscribe(now, live_->subscription.get());
   for (const auto& [name, source] : stored_) topics_.unsubscribe(now, source.subscription.get());
+  for (const auto& [name, source] : partitions_) topics_.unsubscribe(now, source.subscription.get());
   live_.reset();
   stored_.clear();
+  partitions_.clear();
 }
 
 }  // namespace boato

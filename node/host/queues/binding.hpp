@@ -16,6 +16,9 @@ namespace boato {
 // What a binding subscribes to durably. That is the pattern itself if one disk topic carries all of its
 // names.
 [[nodiscard]] std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pattern);
+// The same for the queue in this topic, with the partitions that its pattern has got since it was bound.
+[[nodiscard]] std::vector<std::string> disk_sources(const PeerCore& core, std::string_view pattern,
+                                                    std::string_view queue);
 
 // How a queue recognises an event that its binding has already put.
 [[nodiscard]] queue::Origin binding_origin(const Event& event);
@@ -58,7 +61,8 @@ class Binding {
 
   [[nodiscard]] std::optional<Source> subscribe(Time now, const std::string& pattern, const Start& from,
                                                 bool durable);
-  [[nodiscard]] bool creator_may_read() const;
+  [[nodiscard]] bool creator_may_read(std::string_view pattern) const;
+  void follow_partitions(Time now, std::span<const std::string> names);
   [[nodiscard]] bool awaits_restore() const;
   void update_sources(Time now, const queue::Keeper& keeper);
   [[nodiscard]] Start start_in(const std::string& source, bool bound) const;
@@ -78,7 +82,9 @@ class Binding {
   const std::function<void()> wake_;
   std::optional<Source> live_;
   std::map<std::string, Source> stored_;
-  TopicFacts facts_;  // of the last event's topic
+  std::map<std::string, Source> partitions_;  // in memory
+  bool has_followed_ = false;                 // Further partitions are younger than this object.
+  TopicFacts facts_;                          // of the last event's topic
   Time update_at_{}, report_at_{};
   Time unbound_since_ = never;
   bool reads_disk_ = false;

@@ -7,7 +7,7 @@ import struct
 import time
 from typing import Any
 
-from kafka.admin import ConfigResource, NewTopic
+from kafka.admin import ConfigResource, NewPartitions, NewTopic
 from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest
 from kafka.protocol.fetch import FetchRequest
 from kafka.protocol.group import HeartbeatRequest, JoinGroupRequest, SyncGroupRequest
@@ -152,6 +152,29 @@ class Cleanup(EffectTest):
         self.client.produce("versions", batch([None], key=b"key"))
         self.alter("versions", {POLICY: "compact", "delete.retention.ms": "0"})
         until(lambda: self.stored("versions") == [kept], "the end of the tombstone")
+
+    def test_a_cursor_that_has_missed_a_tombstone_gets_a_gap(self) -> None:
+        def gaps(cursor: str) -> list[Any]:
+            done = self.a.run("sub", "purged", "--durable", cursor, "--from", "beginning", "--exit-at-end", "--json")
+            return [(item["reason"], item["numbers"]) for item in done.objects() if item["t"] == "gap"]
+
+        self.create(self.a, "purged", **{POLICY: "compact", "delete.retention.ms": "0"})
+        self.put("purged", [b"x"], b"key")
+        self.assertEqual(gaps("paused"), [])
+        self.client.produce("purged", batch([None], key=b"key"))
+        for _ in range(2):
+            kept = self.put("purged", [b"x"] * 40, b"other") + 39
+            until(lambda: self.stored("purged") == [kept], "a checkpoint")
+        self.assertEqual(gaps("paused"), [("expired", [2, 2])])
+        self.assertEqual(gaps("new"), [])
+
+    def test_a_bound_queue_follows_added_partitions(self) -> None:
+        for topic in ("disk", "memory"):
+            self.a.run("topic", "create", topic, "--order", "total", "--durability", topic).ok()
+            self.a.run("queue", "create", topic, "--bind", topic).ok()
+            self.admin(self.a).create_partitions({topic: NewPartitions(2)})
+            self.assertEqual(self.client.produce(topic, batch([b"added"]), partition=1), (0, 0))
+            self.assertIn("added", self.a.run("queue", "get", topic, "--ack", "-C", "1").ok().text)
 
     def test_a_future_timestamp_extends_the_retention(self) -> None:
         self.create(self.a, "early")
