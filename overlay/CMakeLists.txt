@@ -208,6 +208,7 @@ target_sources(boato PRIVATE
   multicast/repair/puller.cpp
   multicast/repair/reconciler.cpp
   multicast/repair/retirement.cpp
+  multicast/repair/unconfirmed_losses.cpp
   multicast/repair/waiting_repairs.cpp
   multicast/selective/addressee.cpp
   multicast/selective/chooser.cpp

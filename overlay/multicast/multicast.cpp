@@ -29,7 +29,7 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       start_server_{context_, participation_},
       start_positions_{context_, participation_, puller_, voucher_},
       start_requester_{context_, participation_, rng_, caster_.warm(), start_server_, start_positions_},
-      intake_{context_, participation_, signatures_, mesh_, puller_, voucher_, sparse_, start_positions_},
+      intake_{context_, participation_, signatures_, mesh_, puller_, voucher_, sparse_},
       relay_{context_, participation_, ledger, signatures_, caster_, mesh_, courier_, intake_},
       detector_{context_, judge_,   participation_,   mesh_,
                 puller_,  voucher_, start_positions_, start_requester_},
@@ -208,7 +208,7 @@ void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::ve
     summaries_.on_deadline(now, fx);
     sender_.send_pending(now, fx);
   }
-  detector_.skip_lost(now, lost, fx);
+  detector_.skip_lost(now, lost);
   retransmitter_.on_deadline(now, fx);
   start_requester_.on_deadline(now, fx);
 }

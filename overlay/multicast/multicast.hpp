@@ -148,6 +148,9 @@ class Multicast {
   void on(Time now, const LinkInfo& from, const wire::Have& m, Effects& fx) {
     detector_.on(now, from, m, fx);
   }
+  void on(Time now, const LinkInfo& from, const wire::Rumour& m, Effects& fx) {
+    detector_.on(now, from, m, fx);
+  }
   void on(Time now, const LinkInfo& from, const wire::Abstention& m, Effects& fx) {
     detector_.on(now, from, m, fx);
   }
@@ -215,10 +218,8 @@ class Multicast {
   // The caller passes these on to the delivery queue.
   [[nodiscard]] std::span<const Voucher::Moved> moved() const { return sparse_.moved(); }
   [[nodiscard]] std::vector<FilteredRun> take_filtered() { return voucher_.take_filtered(); }
-  // True: the lost range gets no exact gap, because it seems older than the subscription.
-  [[nodiscard]] bool precedes_subscription(Time now, const Voucher::Moved& lost, Effects& fx) {
-    return start_positions_.classify(now, lost, fx);
-  }
+  [[nodiscard]] bool may_start_too_low() const { return start_positions_.may_be_too_low(); }
+  [[nodiscard]] bool take_unconfirmed_loss() { return puller_.unconfirmed().take_unreported(); }
   void report_unproven(Time now, Effects& fx) { start_positions_.report_unproven(now, fx); }
   void clear_moved() { sparse_.clear_moved(); }
   [[nodiscard]] Time orphans_revealed_at() const { return sparse_.orphans_revealed_at(); }

@@ -52,19 +52,24 @@ bool CauseTracker::is_lost(Time now, const wire::Cause& cause) const {
 bool CauseTracker::is_met(Time now, const wire::Cause& cause) {
   if (BOATO_MUTANT(416)) return true;  // ignores causes
   if (const ReadPosition* position = positions_.find(cause.stream)) {
-    unknown_since_.erase(cause.stream);
+    unknown_.erase(cause.stream);
     return position->done >= positions_.clamp(*position, cause.seq) ||
            skipped_.contains({cause.stream, cause.seq});
   }
   if (reader_.is_bounded) return true;  // The subscription has had all other streams.
-  if (unknown_since_.size() >= reader_.config.streams_max) return true;
-  // No replica has listed the stream, but its first event may still be on its way.
-  Time& since = unknown_since_.try_emplace(cause.stream, now).first->second;
-  if (since != never && now - since >= reader_.config.unsure_after && is_lost(now, cause)) {
-    since = never;
+  if (unknown_.size() >= reader_.config.streams_max && !unknown_.contains(cause.stream)) {
     has_unreported_loss_ = true;
+    return true;
   }
-  return since == never;
+  // No replica has listed the stream, but its first event may still be on its way.
+  UnknownStream& stream = unknown_.try_emplace(cause.stream).first->second;
+  // One gap covers the history. The cause of a live event may be newer than the last verdict.
+  if (cause.seq <= stream.lost || (stream.lost > Seq{} && !reader_.is_live)) return true;
+  stream.awaited_since = std::min(stream.awaited_since, now);
+  if (now - stream.awaited_since < reader_.config.unsure_after || !is_lost(now, cause)) return false;
+  stream = {never, cause.seq};
+  has_unreported_loss_ = true;
+  return true;
 }
 
 // Whether a cause beyond the delivered events of this stream was skipped.
@@ -117,10 +122,10 @@ void CauseTracker::skip_lost(Time now, Effects& fx) {
 
 bool CauseTracker::needs_stream_list(Time now) const {
   const auto is_overdue = [&](const auto& stream) {
-    return stream.second != never && now - stream.second >= reader_.config.hole_wait &&
-           !positions_.find(stream.first);
+    const Time since = stream.second.awaited_since;
+    return since != never && now - since >= reader_.config.hole_wait && !positions_.find(stream.first);
   };
-  return now < needs_ends_until_ || std::ranges::any_of(unknown_since_, is_overdue);
+  return now < needs_ends_until_ || std::ranges::any_of(unknown_, is_overdue);
 }
 
 void CauseTracker::check_invariants() const {

@@ -33,6 +33,11 @@ class CauseTracker {
   void check_invariants() const;
 
  private:
+  struct UnknownStream {
+    Time awaited_since = never;
+    Seq lost;  // The highest cause that the LossJudge has declared lost.
+  };
+
   [[nodiscard]] bool is_met(Time now, const wire::Cause& cause);
   [[nodiscard]] bool is_lost(Time now, const wire::Cause& cause) const;
   [[nodiscard]] bool is_unsatisfiable(Time now, const ReadPosition& waiter);
@@ -43,8 +48,8 @@ class CauseTracker {
   std::set<StreamTag> waiting_;
   std::vector<StreamTag> unblocked_;
   std::set<std::pair<StreamTag, Seq>> skipped_;
-  std::map<StreamTag, Time> unknown_since_;  // Only causes name these streams. `never`: the stream is lost.
-  Time needs_ends_until_{};                  // A cause lies beyond the known end of its stream.
+  std::map<StreamTag, UnknownStream> unknown_;  // Only causes name these streams.
+  Time needs_ends_until_{};                     // A cause lies beyond the known end of its stream.
   bool has_unreported_loss_ = false;
 };
 

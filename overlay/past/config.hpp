@@ -23,7 +23,7 @@ struct PastConfig {
   // A reader asks the LossJudge about events that no replica has supplied for this time. Until then, a member
   // may still send them to the replicas.
   Duration give_up_after = std::chrono::seconds{60};
-  // Without a quorum's word a stream that no replica has named is taken for a new one after so long.
+  // After this time, a reader widens its search to distant replicas or to the LossJudge.
   Duration unsure_after = std::chrono::seconds{5};
   std::size_t spans_max = 64;                       // asked for in one question
   std::size_t cached_bytes = std::size_t{1} << 20;  // taken from the own cache at a time

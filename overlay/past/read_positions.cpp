@@ -31,12 +31,12 @@ void ReadPositions::add_unlisted(Time now) {
 
 // The publisher of such a stream may still send it to the replicas.
 std::size_t ReadPositions::forget_unlisted(Time now) {
+  if (!wants_unlisted()) return 0;
   constexpr std::size_t judged_max = 256;
   std::size_t judged = 0;
   return std::erase_if(unlisted_, [&](const auto& stream) {
     const Seq last = stream.second.upto;
-    return reader_.starts_now() ||
-           (++judged <= judged_max && reader_.lost_upto(now, stream.first, {last, last}) >= last);
+    return ++judged <= judged_max && reader_.lost_upto(now, stream.first, {last, last}) >= last;
   });
 }
 

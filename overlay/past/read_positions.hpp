@@ -44,10 +44,11 @@ class ReadPositions {
   // `streams` are those of the topic. One that has no position is unlisted until a replica names it.
   void begin(Time now, const StreamSet& streams);
   [[nodiscard]] bool is_unlisted(StreamTag stream) const { return unlisted_.contains(stream); }
-  [[nodiscard]] std::size_t unlisted() const { return unlisted_.size(); }
+  // A reader from now on wants none of their known events.
+  [[nodiscard]] bool wants_unlisted() const { return !unlisted_.empty() && !reader_.starts_now(); }
   // Adds the unlisted streams whose publishers are known.
   void add_unlisted(Time now);
-  // Forgets the unlisted streams that are lost or not wanted, and returns their number.
+  // Forgets the unlisted streams that are lost, and returns their number.
   [[nodiscard]] std::size_t forget_unlisted(Time now);
 
   [[nodiscard]] ReadPosition* find(const StreamKey& key);

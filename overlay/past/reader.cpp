@@ -62,7 +62,7 @@ void PastReader::on_live(Time now, const wire::BatchView& batch, const EventRef&
   ReadPositions& positions = parts_->positions;
   const StreamKey key{batch.publisher, batch.incarnation};
   ReadPosition* position = positions.find(key);
-  if (!position && (state_.is_bounded || parts_->starts.postpone(now, batch))) return;
+  if (!position && (state_.is_bounded || parts_->starts.postpone(batch))) return;
   if (!position) position = positions.add(now, key);
   if (!position) return report_stream_limit(batch, fx);
   if (positions.clamp(*position, batch.last()) <= position->done) return;
@@ -81,9 +81,16 @@ void PastReader::on_live(Time now, const wire::BatchView& batch, const EventRef&
   positions.learn(now, *position, batch.last());
 }
 
-void PastReader::on_expired(Time now, const StreamKey& stream, Seq upto) {
-  if (ReadPosition* position = state_.is_bounded ? nullptr : parts_->positions.find(stream))
-    parts_->positions.learn(now, *position, upto);
+void PastReader::on_missed(Time now, StreamTag stream, Seq upto, Effects& fx) {
+  if (state_.is_bounded) return;
+  for (auto& [key, position] : parts_->positions.all())
+    if (position.tag == stream) return parts_->positions.learn(now, position, upto);
+  report_unknown_loss(fx);
+}
+
+void PastReader::report_unknown_loss(Effects& fx) const {
+  if (live() && !state_.is_bounded)
+    fx.tell({TopicNotice::Kind::absent, state_.tag, {}, state_.self.wall_us(state_.began_at), {}, id()});
 }
 
 void PastReader::report_stream_limit(const wire::BatchView& batch, Effects& fx) const {

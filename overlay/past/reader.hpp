@@ -42,8 +42,10 @@ class PastReader {
   // `sparse` is the batch's stream if this peer receives only the matching events of it.
   void on_live(Time now, const wire::BatchView& batch, const EventRef& bytes, std::uint8_t hops, Effects& fx,
                const Stream* sparse = nullptr);
-  // These events have expired before this peer received them. No later event need reveal the gap.
-  void on_expired(Time now, const StreamKey& stream, Seq upto);
+  // Repair has given these events up. No later event need reveal the gap.
+  void on_missed(Time now, StreamTag stream, Seq upto, Effects& fx);
+  // A live reader gets a gap for the time since it began.
+  void report_unknown_loss(Effects& fx) const;
   // False: the message is malformed, or has an invalid signature.
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx);
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastGive& give, const EventRef& body,

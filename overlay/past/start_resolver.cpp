@@ -8,7 +8,7 @@ std::size_t StartResolver::answers() const {
 }
 
 bool StartResolver::lacks_streams(Time now) const {
-  return positions_.unlisted() > 0 || causes_.needs_stream_list(now);
+  return positions_.wants_unlisted() || causes_.needs_stream_list(now);
 }
 
 bool StartResolver::awaits(Time now, std::size_t replica) const {
@@ -18,14 +18,14 @@ bool StartResolver::awaits(Time now, std::size_t replica) const {
 bool StartResolver::is_complete(Time now) const {
   // A stream that no quorum names has no acknowledged event. It delays `live` only briefly.
   const bool awaits_unlisted =
-      positions_.unlisted() > 0 && now - reader_.began_at < 2 * reader_.config.again_after;
+      positions_.wants_unlisted() && now - reader_.began_at < 2 * reader_.config.again_after;
   return !awaits_unlisted && postponed_.empty() && has_quorum();
 }
 
 void StartResolver::request(Time now, Effects& fx) {
   if (reader_.is_bounded || (has_quorum() && !lacks_streams(now))) return;
   const bool is_overdue = has_quorum() && now - reader_.began_at >= reader_.config.give_up_after;
-  // Only the tags of these streams are known. They are older than this member, and no replica has them.
+  // Only the tags of these streams are known. The LossJudge has found that no replica has them.
   if (const std::size_t lost = is_overdue ? positions_.forget_unlisted(now) : 0; lost > 0) {
     fx.count(Counter::events_lost, lost);
     fx.drop(DropReason::lost, reader_.tag, {}, lost);
@@ -73,9 +73,10 @@ void StartResolver::on_replicas_changed() {
 }
 
 // A replica resolves the start position when it answers. A late answer must not skip the first events of a
-// stream that has begun since the quorum's answers.
+// stream that has begun since the earlier answers.
 bool StartResolver::is_owed_whole(const StreamKey& key) const {
   if (reader_.is_resumed) return true;
+  if (has_merged_ && !had_quorum_) return reader_.starts_now() || reader_.start.kind == PastKind::events;
   return had_quorum_ && reader_.start.kind != PastKind::beginning &&
          !positions_.is_unlisted(reader_.tag_of(key));
 }
@@ -97,31 +98,33 @@ void StartResolver::apply(Time now, std::span<const StreamSpan> spans, Effects& 
   }
 }
 
-// Waits for a quorum's answers, unless the missing replicas are unreachable or silent. A start at a number
-// that no answer reaches also waits for unreachable replicas, because an earlier start would repeat events.
+bool StartResolver::awaits_linked_replica() const {
+  return answers() < std::min(replicas_.quorum(), replicas_.reachable());
+}
+
+// Without links to a quorum, the linked replicas give a start that can only be too early. A start at a number
+// that no answer reaches always needs the quorum, because an earlier start would repeat events.
 void StartResolver::merge(Time now, Effects& fx) {
-  if (unmerged_.empty() || answers() == 0) return;
-  const bool may_wait =
-      answers() < replicas_.quorum() && now - reader_.began_at < reader_.config.unsure_after;
-  if (may_wait && answers() < replicas_.reachable()) return;
+  if (unmerged_.empty() || answers() == 0 || awaits_linked_replica()) return;
   const PastStart& start = reader_.start;
   const auto [furthest, spans] = unmerged_.merge(start.kind, {reader_.self.id, reader_.self.incarnation});
   const auto ends_before_start = [&](const StreamSpan& span) { return next(span.upto) < Seq{start.value}; };
-  if (may_wait && start.kind == PastKind::number && std::ranges::any_of(spans, ends_before_start)) return;
+  if (answers() < replicas_.quorum() && start.kind == PastKind::number &&
+      std::ranges::any_of(spans, ends_before_start))
+    return;
   unmerged_.clear();
-  has_merged_ = true;
   values_.prefer(furthest);
   apply(now, spans, fx);
+  has_merged_ = true;
 }
 
-bool StartResolver::takes_unknown_for_new(Time now) const {
-  const std::size_t applied = unmerged_.empty() ? answers() : 0;
-  return applied >= replicas_.quorum() ||
-         (applied > 0 && now - reader_.began_at >= reader_.config.unsure_after);
+bool StartResolver::takes_unknown_for_new() const {
+  const bool reads_all = reader_.is_resumed || reader_.start.kind == PastKind::beginning;
+  return unmerged_.empty() && answers() > 0 && (reads_all || !awaits_linked_replica());
 }
 
-bool StartResolver::postpone(Time now, const wire::BatchView& batch) {
-  if (takes_unknown_for_new(now)) return false;
+bool StartResolver::postpone(const wire::BatchView& batch) {
+  if (takes_unknown_for_new()) return false;
   const auto same = std::ranges::find_if(postponed_, [&](const StreamSpan& span) {
     return span.publisher == batch.publisher && span.incarnation == batch.incarnation;
   });
@@ -133,7 +136,7 @@ bool StartResolver::postpone(Time now, const wire::BatchView& batch) {
 }
 
 void StartResolver::add_postponed(Time now) {
-  const bool adds_all = takes_unknown_for_new(now);
+  const bool adds_all = takes_unknown_for_new();
   std::erase_if(postponed_, [&](const StreamSpan& span) {
     const StreamKey key{span.publisher, span.incarnation};
     ReadPosition* position = positions_.find(key);

@@ -33,7 +33,7 @@ class StartResolver {
   void on_deadline(Time now, Effects& fx);
   void on_replicas_changed();
   // For a live batch of an unknown stream. True: a replica may yet name its start, so it is read later.
-  [[nodiscard]] bool postpone(Time now, const wire::BatchView& batch);
+  [[nodiscard]] bool postpone(const wire::BatchView& batch);
 
   [[nodiscard]] bool is_unanswered() const { return answers() == 0 && !has_former_answer_; }
   [[nodiscard]] bool has_positions() const {
@@ -53,7 +53,8 @@ class StartResolver {
 
   [[nodiscard]] std::size_t answers() const;
   [[nodiscard]] bool lacks_streams(Time now) const;
-  [[nodiscard]] bool takes_unknown_for_new(Time now) const;
+  [[nodiscard]] bool takes_unknown_for_new() const;
+  [[nodiscard]] bool awaits_linked_replica() const;
   [[nodiscard]] bool is_owed_whole(const StreamKey& key) const;
   void apply(Time now, std::span<const StreamSpan> spans, Effects& fx);
   void merge(Time now, Effects& fx);

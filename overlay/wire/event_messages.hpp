@@ -78,6 +78,15 @@ struct Have {
   static constexpr auto fields = Fields<&Have::topic, &Have::streams>{};
 };
 
+// A HAVE that is no testimony. Receiver: search for the events, and do not count the sender as a witness.
+struct Rumour {
+  static constexpr Kind kind = Kind::have;
+  TopicTag topic;
+  Bytes held;  // It is empty, so earlier releases ignore the message.
+  Bytes streams;
+  static constexpr auto fields = Fields<&Rumour::topic, &Rumour::held, &Rumour::streams>{};
+};
+
 // `streams`: per stream the ranges that are asked for (upto = last number below the first range). Receiver:
 // answer with the batches that hold events of the ranges, in stream order, as REPAIR, up to a budget, and
 // with HAVE_NOT if it holds nothing of them. It is silent only while an earlier answer still leaves: the link

@@ -411,7 +411,7 @@ TEST(Lifecycle, EventIdsContinueWhenALateDeclarationTakesTheNameBack) {
   lab.publish(1, tag, "first life");
   lab.pass(seconds{10});
 
-  EXPECT_EQ(lab.at(0).gaps.size(), 1U);  // the event of the second life
+  EXPECT_TRUE(was_told(lab.at(0), TopicNotice::Kind::absent));  // the event of the second life
   EXPECT_EQ(ids_of(lab.at(0)), std::vector<std::uint64_t>{2});
 }
 

@@ -138,7 +138,6 @@ INSTANTIATE_TEST_SUITE_P(Orders, Retirement, ::testing::Values(Order::fifo, Orde
 
 TEST(StreamLimits, ASubscriberThatMissedRetiredStreamsGetsAGap) {
   GuestRuns guests{small_limits(), short_lived()};
-  guests.lab.pass(std::chrono::minutes{3});  // a new subscriber skips unknown streams
 
   withhold_events(guests.lab, 2);
   for (std::uint32_t key = 0; key < 6; ++key) ASSERT_TRUE(guests.run(key));
@@ -147,7 +146,7 @@ TEST(StreamLimits, ASubscriberThatMissedRetiredStreamsGetsAGap) {
   guests.lab.drop = nullptr;
   guests.lab.pass(5 * long_enough);
 
-  EXPECT_THAT(guests.lab.at(2).gaps, testing::Not(testing::IsEmpty()));
+  EXPECT_GT(std::ranges::count(guests.lab.at(2).notices, TopicNotice::Kind::absent, &TopicNotice::kind), 0);
 }
 
 TEST(StreamLimits, ALateCopyOfARetiredStreamIsNotDeliveredAgain) {

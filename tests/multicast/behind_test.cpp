@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Members that have missed more than caches hold.
+#include "overlay/multicast/base/common.hpp"
 #include "tests/multicast/lab.hpp"
 
 namespace boato::lab {
@@ -32,6 +33,10 @@ std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps_of(const Lab::Peer& pe
   std::vector<std::pair<std::uint64_t, std::uint64_t>> gaps;
   for (const GapNotice& gap : peer.gaps) gaps.emplace_back(gap.first.raw(), gap.last.raw());
   return gaps;
+}
+
+std::ptrdiff_t period_gaps_of(const Lab::Peer& peer) {
+  return std::ranges::count(peer.notices, TopicNotice::Kind::absent, &TopicNotice::kind);
 }
 
 TEST(FarBehind, AllThatIsForgottenIsToldWithinSecondsAndTheRestComes) {
@@ -85,16 +90,16 @@ TEST(FarBehind, AStreamOfWhichNothingIsLeftIsAGapAndThenNobodyAsksForIt) {
 
   for (std::size_t to = 0; to < lab.size(); ++to) tell_of_streams_without_holder(lab, tag, 1, 0, to);
   lab.pass(seconds{50});
-  EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
+  EXPECT_EQ(period_gaps_of(lab.at(3)), 0);
   lab.pass(seconds{600});
   lab.sent.clear();
   lab.pass(seconds{60});
 
-  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 3)));
+  EXPECT_EQ(period_gaps_of(lab.at(3)), 1);
   EXPECT_EQ(lab.sent[wire::Kind::pull], 0U);
 }
 
-TEST(FarBehind, TheGapOfAStreamOfWhichNothingCameNamesAPublisherThatTheRosterKnows) {
+TEST(FarBehind, TheGapOfAStreamOfWhichNothingCameHasAPeriod) {
   Lab lab{4, caches_of(1)};
   const TopicTag tag = lab.all_subscribe(0);
   lab.open(1, Use::publish);
@@ -104,8 +109,8 @@ TEST(FarBehind, TheGapOfAStreamOfWhichNothingCameNamesAPublisherThatTheRosterKno
   lab.publish(1, tag, "takes the room in every cache");
   lab.pass(seconds{90});
 
-  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 2)));
-  EXPECT_THAT(lab.at(3).gaps, ElementsAre(testing::Field(&GapNotice::publisher, lab.at(0).self.id)));
+  EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
+  EXPECT_EQ(period_gaps_of(lab.at(3)), 1);
 }
 
 TEST(FarBehind, AStreamThatIsGivenUpAndHasNoRoomIsCounted) {
@@ -118,28 +123,38 @@ TEST(FarBehind, AStreamThatIsGivenUpAndHasNoRoomIsCounted) {
   tell_of_streams_without_holder(lab, tag, 2);
   lab.pass(seconds{100});
 
-  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 3)));
+  EXPECT_EQ(period_gaps_of(lab.at(3)), 1);
   EXPECT_EQ((lab.at(3).drops[{DropReason::streams_full, PeerId{}}]), 3U);
 }
 
-TEST(FarBehind, ANewcomerPassesOverStreamsThatItsStartLeftOutWhileTheyKeepComingAndForTenMinutes) {
+TEST(FarBehind, TheAgeOfASubscriptionDoesNotMakeAGapExact) {
   Lab lab{4};
   const TopicTag tag = lab.all_subscribe(0);
-  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
-    return packet.from == 3 && (kind == wire::Kind::frontiers || kind == wire::Kind::have);
-  };
-
-  for (std::uint64_t streams = 1; streams <= 7; ++streams) {
+  for (std::uint64_t streams = 1; streams <= 3; ++streams) {
+    lab.at(3).notices.clear();
     tell_of_streams_without_holder(lab, tag, streams);
-    lab.pass(seconds{80});
+    lab.pass(seconds{400});
+    EXPECT_GT(period_gaps_of(lab.at(3)), 0);
   }
   EXPECT_THAT(lab.at(3).gaps, testing::IsEmpty());
-  EXPECT_EQ(lab.at(3).core->topic(tag)->streams, 7U);
-  EXPECT_GT(std::ranges::count(lab.at(3).notices, TopicNotice::Kind::absent, &TopicNotice::kind), 0);
+  EXPECT_EQ(lab.at(3).core->topic(tag)->streams, 3U);
+}
 
-  tell_of_streams_without_holder(lab, tag, 8);
-  lab.pass(seconds{80});
-  EXPECT_THAT(gaps_of(lab.at(3)), ElementsAre(Pair(1, 3)));
+TEST(FarBehind, TheClaimOfOneMemberGivesEverySubscriberOneGapWithAPeriod) {
+  Lab lab{4};
+  const TopicTag tag = lab.all_subscribe(0);
+  std::vector<std::byte> claim(64);
+  claim.resize(*wire::encode(wire::Have{tag, SingleHaveEntry{StreamTag{7}, Seq{3}, {}}.bytes()}, claim));
+  PeerCore& core = *lab.at(3).core;
+  for (int round = 0; round < 2; ++round) {
+    core.on_frame(lab.now(), core.links().find(lab.at(1).self.id)->id, Flow::control,
+                  Frame{claim, {}, false});
+    lab.pass(seconds{200});
+  }
+  for (const std::size_t peer : {0U, 2U, 3U}) {
+    EXPECT_EQ(period_gaps_of(lab.at(peer)), 1) << peer;
+    EXPECT_EQ(lab.at(peer).core->topic(tag)->streams, 0U) << peer;
+  }
 }
 
 TEST(FarBehind, StreamsThatNobodyHoldsKeepNoOtherFromBeingAskedFor) {

@@ -149,10 +149,12 @@ TEST_F(Reading, AStartNumberThatALoneReplicaLacksWaitsForTheOthers) {
 
   begin({PastKind::number, 5, {}});
   tell({span(9, 2, 2)});
-  EXPECT_TRUE(reader->starts().empty());
-  now += config.unsure_after;
+  now += std::chrono::hours{1};
   turn();
-  EXPECT_EQ(reader->starts().size(), 1U);
+  EXPECT_TRUE(reader->starts().empty());
+  link(3);
+  tell({span(9, 4, 6)}, 0, 3);
+  EXPECT_EQ(reader->starts(), std::vector{span(9, 0, 4)});
 }
 
 TEST_F(Reading, AReplicaThatLagsMovesNoOtherStart) {
@@ -214,10 +216,32 @@ TEST_F(Reading, AStartWaitsForASilentReplicaButNotForAnUnreachableOne) {
   set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
   begin({PastKind::events, 2, {}});
   tell({span(9, 2, 4)});
-  EXPECT_TRUE(reader->starts().empty());
-  now += config.unsure_after;
+  now += std::chrono::hours{1};
   turn();
-  EXPECT_EQ(reader->starts().size(), 1U);
+  EXPECT_TRUE(reader->starts().empty());
+  tell({span(9, 6, 8)}, 0, 2);
+  EXPECT_EQ(reader->starts(), std::vector{span(9, 0, 6)});
+}
+
+TEST_F(Reading, AReplicaThatReturnsDoesNotMoveTheStartOfAMinority) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(3), peer(4)}};
+  begin({PastKind::last, 0, {}});
+  tell({span(9, 4, 4)});
+  link(3);
+  tell({span(8, 2, 2), span(9, 4, 4)}, 0, 3);
+  EXPECT_EQ(reader->behind(), 2U);
+}
+
+TEST_F(Reading, NoWaitMakesAnOlderStreamPartOfAReadFromNow) {
+  ASSERT_TRUE(streams.start_at(now, tag_of_stream(9), Seq{3}));
+  begin({PastKind::now, 0, {}});
+  tell({});
+  now += std::chrono::hours{1};
+  turn();
+  EXPECT_TRUE(fx.drops().empty());
+  out();
+  live(9, 4);
+  EXPECT_EQ(out(), "9:4-4");
 }
 
 TEST_F(Reading, OtherReplicasAreAskedAnew) {

@@ -97,6 +97,21 @@ TEST_F(ReadsCauses, AStreamThatNobodyKeepsIsNotWaitedForLong) {
   EXPECT_EQ(out(), "8:1-1 live");
 }
 
+TEST_F(ReadsCauses, ALostCauseDoesNotExcuseALaterOne) {
+  begin();
+  tell({span(8, 0, 0)});
+  live(answer(1, 7, 1));
+  now += config.unsure_after;
+  turn();
+  EXPECT_EQ(out(), "8:1-1 live");
+
+  replicas_deny = false;
+  live(answer(2, 7, 2));
+  now += std::chrono::hours{1};
+  turn();
+  EXPECT_EQ(out(), "");
+}
+
 TEST_F(ReadsCauses, TheReplicasAreAskedAboutACauseInAnUnknownStream) {
   begin();
   tell({span(8, 0, 0)});

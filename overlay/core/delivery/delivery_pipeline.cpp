@@ -44,6 +44,15 @@ bool follows_uncommitted(TopicState& topic, const LinkTable& links, StreamIndex 
          gate->waits(stream, Seq{first.raw() - 1}) && !publisher_is_present(topic.members(), links, key);
 }
 
+// Only an earlier event of the stream shows that lost ones belong to the subscription. In a total order, the
+// numbers show it.
+bool may_predate_subscription(TopicState& topic, const Puller::Lost& lost) {
+  if (!topic.uses.delivers() || topic.delivery.total() || !topic.multicast.may_start_too_low()) return false;
+  const Stream& stream = topic.streams[lost.stream];
+  return lost.expired ? !stream.named()
+                      : !topic.progress.has_received_below(lost.stream, stream.tag(), lost.range.first);
+}
+
 // Raises a replica's floor if the run commits a stored checkpoint.
 void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   for (const auto& event :
@@ -78,6 +87,7 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   for (auto& reader : topic.readers.numbered()) reader->on_payload(now);
   if (!topic.uses.delivers()) return;
   topic.progress.count(arrived.fresh.events());
+  topic.progress.note_received(arrived.stream, stream.tag(), arrived.batch.last());
   if (topic.ordering) topic.ordering->poll.on_event(now);
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
                           arrived.fresh.ranges(), peer_.fx);
@@ -274,8 +284,15 @@ void DeliveryPipeline::report_wait(TopicState& topic) {
                  "waiting for events that unreachable peers may hold: " + peer_.nodes.names_of(awaited)});
 }
 
-void DeliveryPipeline::report_gap(Time now, TopicState& topic, StreamIndex stream, const StreamKey& key,
-                                  SeqRange range, bool expired) {
+void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Lost& lost) {
+  const auto& [stream, range, expired, key] = lost;
+  if (!topic.is_channel())
+    for (auto& reading : topic.readers.plain())
+      if (reading->takes()) reading->reader.on_missed(now, topic.streams[stream].tag(), range.last, peer_.fx);
+  if (may_predate_subscription(topic, lost)) {
+    topic.multicast.report_unproven(now, peer_.fx);
+    return topic.delivery.start_at(stream, range.last, peer_.fx);
+  }
   if (!expired) {
     peer_.fx.count(Counter::events_lost, range.count());
     peer_.fx.drop(DropReason::lost, topic.tag, key.publisher, range.count());
@@ -284,9 +301,6 @@ void DeliveryPipeline::report_gap(Time now, TopicState& topic, StreamIndex strea
       return topic.delivery.on_gap(stream, key, range, GapReason::not_for_you, peer_.fx);
     }
   }
-  if (expired && !topic.is_channel())
-    for (auto& reading : topic.readers.plain())
-      if (reading->takes()) reading->reader.on_expired(now, key, range.last);
   if (topic.uses.delivers())
     topic.delivery.on_gap(stream, key, range, expired ? GapReason::expired : GapReason::lost, peer_.fx);
 }
@@ -295,26 +309,20 @@ void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const 
   resume_revived(topic);
   // If these were the newest announcements, no later number reveals the loss.
   if (topic.is_channel() && !ranges.empty()) queries_.request_newest_number(topic);
-  for (const Puller::Lost& lost : ranges) {
-    if (lost.why == Puller::Lost::Why::before_us && !topic.delivery.total()) {
-      topic.delivery.start_at(lost.stream, lost.range.last, peer_.fx);
-    } else {
-      report_gap(now, topic, lost.stream, lost.key, lost.range, lost.why == Puller::Lost::Why::expired);
-    }
-  }
+  for (const Puller::Lost& lost : ranges) report_gap(now, topic, lost);
+  if (!topic.multicast.take_unconfirmed_loss()) return;
+  topic.multicast.report_unproven(now, peer_.fx);
+  for (auto& reading : topic.readers.plain())
+    if (reading->takes()) reading->reader.report_unknown_loss(peer_.fx);
 }
 
 void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
   resume_revived(topic);
   const auto skips = topic.wants_events() ? topic.multicast.moved() : std::span<const Voucher::Moved>{};
   // All gaps are reported before any event behind them is delivered.
-  for (const Voucher::Moved& skip : skips) {
-    if (skip.lost.last == Seq{}) continue;
-    if (!topic.delivery.total() && topic.multicast.precedes_subscription(now, skip, peer_.fx))
-      topic.delivery.start_at(skip.stream, skip.lost.last, peer_.fx);
-    else
-      report_gap(now, topic, skip.stream, topic.streams[skip.stream].key(), skip.lost, skip.expired);
-  }
+  for (const Voucher::Moved& skip : skips)
+    if (skip.lost.last > Seq{})
+      report_gap(now, topic, {skip.stream, skip.lost, skip.expired, topic.streams[skip.stream].key()});
   const bool is_ordered = topic.ordering || topic.contract().order == Order::causal;
   const bool has_moved = !skips.empty();
   if (topic.uses.delivers() && !is_ordered)

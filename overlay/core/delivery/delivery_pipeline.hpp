@@ -64,8 +64,7 @@ class DeliveryPipeline {
   void notify_live(TopicState& topic);
   // Tells the subscribers once that repair waits for unreachable peers.
   void report_wait(TopicState& topic);
-  void report_gap(Time now, TopicState& topic, StreamIndex stream, const StreamKey& key, SeqRange range,
-                  bool expired);
+  void report_gap(Time now, TopicState& topic, const Puller::Lost& lost);
   [[nodiscard]] Shelf payload_lookup(TopicState& topic) const;
 
   PeerContext& peer_;

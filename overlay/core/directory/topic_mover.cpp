@@ -67,7 +67,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   // history of an older topic, which only a peer without neighbours can have missed.
   const bool from_first_event = implicit && (old.opening.had_neighbours || peer_.directory.was_exchanged() ||
                                              winner.creator == peer_.self.id);
-  const std::uint64_t opened_us = peer_.self.wall_us(old.opening.at);
+  const Time opened = old.opening.at;
   replicas_.discard_voter_journal(old);
   if (old.replica()) replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
@@ -77,13 +77,13 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
                 : "another declaration of " + winner.name + " is older: open it again with its contract"});
   // The subscribers have missed what was published in the other topic while they were in this one.
   if (!implicit && snapshot.uses.delivers())
-    peer_.fx.tell({TopicNotice::Kind::absent, winner.tag, winner.creator, opened_us, {}});
+    peer_.fx.tell({TopicNotice::Kind::absent, winner.tag, winner.creator, peer_.self.wall_us(opened), {}});
 
   // The topic takes the place of the old one. Order channels can keep the table full all the same.
   TopicState* topic = &manager_.instantiate(now, winner);
   topic->uses = snapshot.uses;
   topic->interest.reset(snapshot.interest);
-  if (from_first_event && topic->uses.delivers()) topic->multicast.want_history();
+  if (from_first_event && topic->uses.delivers()) topic->multicast.want_history(true, opened);
   if (!topic->ordering) resume_delivery(now, *topic, snapshot);
   const bool in_use = topic->in_use();
   manager_.apply_uses(now, *topic);

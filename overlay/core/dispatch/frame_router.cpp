@@ -383,7 +383,9 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::vouch: return on_vouch(f);
     case Kind::reconcile: return to<wire::Reconcile>(anti_entropy_, f);
     case Kind::mesh: return to_multicast<wire::Mesh>(f);
-    case Kind::have: return to_multicast<wire::Have>(f);
+    case Kind::have:
+      return f.fields < wire::width<wire::Rumour> ? to_multicast<wire::Have>(f)
+                                                  : to_multicast<wire::Rumour>(f);
     case Kind::pull: return to_multicast<wire::Pull>(f);
     case Kind::coming: return to_multicast<wire::Coming>(f);
     case Kind::have_not:

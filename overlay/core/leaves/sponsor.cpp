@@ -58,7 +58,7 @@ void Sponsor::on(Time now, const LinkInfo& from, const wire::LeafJoin& message, 
   if (!topic) return refuse(now, from.id, *record);
   if (!topic->leaves) {
     if ((message.wishes & wire::leaf_wants_history) != 0 && !topic->wants_events() && !topic->replication)
-      topic->multicast.want_history();
+      topic->multicast.want_history(true, now);
     topic->leaves.emplace();
     sponsored_.insert(topic->tag);
     manager_.apply_uses(now, *topic);

@@ -2,9 +2,13 @@
 // What the application has received of one topic. DeliveryPipeline derives its notices from this.
 #pragma once
 
+#include "overlay/base/seq_range.hpp"
+#include "overlay/base/stream_index.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace boato {
 
@@ -14,7 +18,20 @@ class DeliveryProgress {
   void count(std::uint64_t delivered) { events_ += delivered; }
 
   // Records whether the topic has a subscriber, and returns the previous value.
-  bool set_subscribed(bool subscribed) { return std::exchange(subscribed_, subscribed); }
+  bool set_subscribed(bool subscribed) {
+    if (!subscribed) lowest_.clear();
+    return std::exchange(subscribed_, subscribed);
+  }
+
+  // A stream's index is reused, so its tag is needed too.
+  void note_received(StreamIndex index, StreamTag stream, Seq event) {
+    if (lowest_.size() <= index.raw()) lowest_.resize(index.raw() + std::size_t{1});
+    if (!has_received_below(index, stream, event)) lowest_[index.raw()] = {stream, event};
+  }
+  [[nodiscard]] bool has_received_below(StreamIndex index, StreamTag stream, Seq event) const {
+    return index.raw() < lowest_.size() && lowest_[index.raw()].first == stream &&
+           lowest_[index.raw()].second < event;
+  }
 
   [[nodiscard]] bool ready_sent() const { return ready_sent_; }
   // `configuration` numbers the replica set at that time.
@@ -53,6 +70,7 @@ class DeliveryProgress {
 
   std::uint64_t events_ = 0, ready_in_ = 0;
   std::optional<Replay> replay_;
+  std::vector<std::pair<StreamTag, Seq>> lowest_;  // the lowest event of each stream since the subscription
   bool subscribed_ = false;
   bool ready_sent_ = false;
 };

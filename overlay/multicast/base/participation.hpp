@@ -52,6 +52,7 @@ class Participation {
     return wants_history_ && owed_since_ < receiving_since_ ? owed_since_ : receiving_since_;
   }
   [[nodiscard]] bool wants_history() const { return wants_history_; }
+  [[nodiscard]] bool is_owed_everything() const { return wants_history_ && owed_since_ == never; }
 
  private:
   enum class Phase : std::uint8_t { idle, starting, started };

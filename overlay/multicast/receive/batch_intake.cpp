@@ -223,16 +223,12 @@ void BatchIntake::track_holes(Time now, LinkId from, bool listed) {
     if (listed) voucher_.on_again(index, current_.batch.first);
     voucher_.hear(now, index, last);
     voucher_.on_lacked(now, index);
-    if (stream.frontier() >= last) return;
-    voucher_.on_hole(now, index);
-    return positions_.on_hole(index, current_.batch.first, current_.hops > 0);
+    if (stream.frontier() < last) voucher_.on_hole(now, index);
+    return;
   }
   // A replica pulls a sparse stream, and uses the Voucher only to spread how far the stream reaches.
   if (stream.sparse()) voucher_.hear(now, index, last);
-  if (!stream.complete() && participation_.started()) {
-    puller_.wanted(now, index, stream.highest(), from);
-    positions_.on_hole(index, current_.batch.first, current_.hops > 0);
-  }
+  if (!stream.complete() && participation_.started()) puller_.wanted(now, index, stream.highest(), from);
   puller_.on_progress(now, index);
   if (context_.reliable) mesh_.on_frontier(now);
 }

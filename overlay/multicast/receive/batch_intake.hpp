@@ -11,7 +11,6 @@
 #include "overlay/multicast/repair/puller.hpp"
 #include "overlay/multicast/selective/sparse_streams.hpp"
 #include "overlay/multicast/selective/voucher.hpp"
-#include "overlay/multicast/start/start_positions.hpp"
 
 #include <cstdint>
 
@@ -37,15 +36,14 @@ class BatchIntake {
 
   BatchIntake(const MulticastContext& context, const Participation& participation,
               BatchSignatures& signatures, Mesh& mesh, Puller& puller, Voucher& voucher,
-              SparseStreams& sparse, StartPositions& positions)
+              SparseStreams& sparse)
       : context_{context},
         participation_{participation},
         signatures_{signatures},
         mesh_{mesh},
         puller_{puller},
         voucher_{voucher},
-        sparse_{sparse},
-        positions_{positions} {}
+        sparse_{sparse} {}
 
   // `listed` is this member's entry in the recipient list of a CAST_TO.
   [[nodiscard]] Outcome receive(Time now, const LinkInfo& from, const EventRef& bytes, std::uint8_t hops,
@@ -92,7 +90,6 @@ class BatchIntake {
   Puller& puller_;
   Voucher& voucher_;
   SparseStreams& sparse_;
-  StartPositions& positions_;
   Arrived current_;
   Trust trust_{};
   CacheId cache_id_;  // It is set if the current batch is fresh.

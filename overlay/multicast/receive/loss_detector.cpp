@@ -13,6 +13,21 @@ void LossDetector::on(Time now, const LinkInfo& from, const wire::Have& have, Ef
   on_frontiers(now, from, have.streams, fx);
 }
 
+void LossDetector::on(Time now, const LinkInfo& from, const wire::Rumour& rumour, Effects& fx) {
+  on(now, from, wire::Have{rumour.topic, rumour.held}, fx);
+  HaveEntry entry;
+  if (!HaveReader{rumour.streams}.next(entry) || !participation_.started() || !context_.reliable ||
+      entry.upto == Seq{} || entry.tag == context_.own_tag ||
+      puller_.unconfirmed().has(entry.tag, entry.upto))
+    return;
+  if (const Tombstone* retired = context_.streams.retired().find(entry.tag);
+      retired && (entry.upto <= retired->frontier || !context_.streams.start_at(now, entry.tag, Seq{})))
+    return;
+  const auto stream = context_.streams.find(entry.tag);
+  if (stream && !receives_subset(context_, *stream)) puller_.rumoured(now, *stream, entry.upto, from.id);
+  if (!stream && context_.streams.hear(entry.tag, entry.upto)) puller_.on_heard(now, from.id);
+}
+
 void LossDetector::on(Time now, const LinkInfo& from, const wire::HaveNot& have_not, Effects& fx) {
   if (!well_formed_have(have_not.streams)) return refuse_malformed(context_, from, fx);
   // An empty list declines a START_ASK during the start, and a PULL afterwards.
@@ -126,11 +141,11 @@ void LossDetector::expect(Time now, StreamTag tag, Seq upto) {
   if (stream) puller_.wanted(now, *stream, upto, LinkId{});
 }
 
-void LossDetector::skip_lost(Time now, std::span<Puller::Lost> ranges, Effects& fx) {
-  for (Puller::Lost& entry : ranges) {
-    positions_.classify(now, entry, fx);
+void LossDetector::skip_lost(Time now, std::span<Puller::Lost> ranges) {
+  for (const Puller::Lost& entry : ranges) {
+    const bool is_first = !context_.streams[entry.stream].begun();
     context_.streams.skip(now, entry.stream, entry.range.last);
-    if (entry.why == Puller::Lost::Why::in_vain) lost_ += entry.range.count();
+    if (!entry.expired && !(is_first && positions_.may_be_too_low())) lost_ += entry.range.count();
     puller_.on_progress(now, entry.stream);
   }
 }

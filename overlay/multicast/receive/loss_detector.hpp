@@ -33,6 +33,7 @@ class LossDetector {
         requester_{requester} {}
 
   void on(Time now, const LinkInfo& from, const wire::Have& have, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::Rumour& rumour, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::HaveNot& have_not, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Expired& expired, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Abstention& abstention, Effects& fx);
@@ -46,8 +47,8 @@ class LossDetector {
   // The stream is known to reach `upto`. Events that do not arrive by themselves are requested.
   void expect(Time now, StreamTag tag, Seq upto);
 
-  // Moves the frontiers past the ranges that the Puller has given up. Their reasons may be corrected.
-  void skip_lost(Time now, std::span<Puller::Lost> ranges, Effects& fx);
+  // Moves the frontiers past the ranges that the Puller has given up.
+  void skip_lost(Time now, std::span<Puller::Lost> ranges);
   // The number of events that were requested in vain.
   [[nodiscard]] std::uint64_t lost() const { return lost_; }
 

@@ -93,19 +93,19 @@ void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::ve
       if (!receives_subset(context_, *index)) wanted(now, *index, known, LinkId{});
       continue;
     }
-    const Time since = streams.find_heard(tag)->missed_since = std::min(now, heard.missed_since);
     const Seq plausible = std::min(heard.upto, std::max(known, Seq{context_.config.pull_numbers_max}));
     const auto verdict =
         heard.is_retired ? LossJudge::Verdict{known} : judge_.judge_holes(now, tag, plausible);
     if (verdict.upto == Seq{}) continue;
     streams.take_heard(tag);
     const Seq upto = verdict.expired ? verdict.upto : std::min(verdict.upto, known);
-    if (upto < verdict.upto)
+    if (upto < verdict.upto) {
       fx.drop(DropReason::unconfirmed, context_.tag, {}, heard.upto.raw() - upto.raw());
+      unconfirmed_.add(tag, heard.upto, fx);
+    }
     if (upto == Seq{}) continue;
     if (const auto index = streams.start_at(now, tag, Seq{})) {
-      lost.push_back(
-          {*index, {Seq{1}, upto}, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain, {}, since});
+      lost.push_back({*index, {Seq{1}, upto}, verdict.expired});
       if (upto < known) wanted(now, *index, known, LinkId{});
     } else {
       fx.drop(DropReason::streams_full, context_.tag, {}, upto.raw());

@@ -274,11 +274,7 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
     verdict = judge_.judge_holes(now, s.tag(), std::min(hole.target, plausible));
     if (verdict.upto > known && !verdict.expired) {
       fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
-      // The last events of a publisher that is gone may have reached a single member.
-      if (s.named() && !publisher_is_present(context_.roster, context_.links, s.key())) {
-        fx.tell({TopicNotice::Kind::absent, context_.tag, {}, s.key().incarnation.raw(), {}});
-        dismissed_[hole.stream] = hole.hearsay;
-      }
+      if (unconfirmed_.add(s.tag(), hole.target, fx)) dismissed_[hole.stream] = hole.hearsay;
       verdict.upto = hole.target = known;
       hole.snapshot = std::min(hole.snapshot, known);
     }
@@ -287,8 +283,7 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
   }
   if (verdict.upto <= s.frontier()) return hole.target <= s.frontier();
   s.each_hole({next(s.frontier()), verdict.upto}, [&](SeqRange range) {
-    lost.push_back(
-        {hole.stream, range, verdict.expired ? Lost::Why::expired : Lost::Why::in_vain, s.key(), hole.since});
+    lost.push_back({hole.stream, range, verdict.expired, s.key()});
     return true;
   });
   hole.since = now;

@@ -11,6 +11,7 @@
 #include "overlay/multicast/base/context.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
+#include "overlay/multicast/repair/unconfirmed_losses.hpp"
 #include "overlay/multicast/tree/warm_links.hpp"
 #include "overlay/wire/event_messages.hpp"
 
@@ -59,14 +60,10 @@ class Puller {
   struct Lost {
     StreamIndex stream;
     SeqRange range;
-    enum class Why : std::uint8_t {
-      in_vain,    // nobody who was asked has it
-      expired,    // no replica keeps it any more
-      before_us,  // it was published before we began, and is no loss
-    } why{};
-    StreamKey key{};  // zero if nothing tells whose stream it is
-    Time missed_since{};
+    bool expired = false;  // no replica keeps it any more
+    StreamKey key{};       // zero if nothing tells whose stream it is
   };
+  [[nodiscard]] UnconfirmedLosses& unconfirmed() { return unconfirmed_; }
   [[nodiscard]] Time next_deadline() const;
   // What is due has been asked for, and the answers are here and not read: it need not be asked for again.
   void put_off(Time now);
@@ -122,6 +119,7 @@ class Puller {
   std::map<StreamIndex, Hearsay>
       dismissed_;  // claims about ended streams that have led to a gap with a period
 
+  UnconfirmedLosses unconfirmed_{context_};
   std::vector<LinkId> candidates_;
   std::vector<LinkId> speakers_;  // who spoke of streams that no batch has named yet
   Duration spread_;               // from the first word of an event to its copy by the tree

@@ -361,7 +361,7 @@ void Voucher::lose(Time now, const Watch& w, Seq upto, std::vector<Moved>& moved
   while (s.frontier() < upto) {
     const Seq last = s.complete() ? upto : Seq{s.above().ranges().front().first.raw() - 1};
     const SeqRange hole{next(s.frontier()), std::min(upto, last)};
-    moved.push_back({w.stream, hole, expired, !s.begun()});
+    moved.push_back({w.stream, hole, expired});
     context_.streams.skip(now, w.stream, hole.last);
   }
 }

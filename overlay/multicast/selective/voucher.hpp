@@ -77,8 +77,7 @@ class Voucher {
   struct Moved {
     StreamIndex stream;
     SeqRange lost{};
-    bool expired = false;   // replicas have let go of it
-    bool is_first = false;  // no event of the stream has come below `lost`
+    bool expired = false;  // replicas have let go of it
   };
   // Adds nothing if it is not for us, or brings nothing new. Malformed ones are the caller's to refuse.
   void on(Time now, const wire::Vouched& m, std::vector<Moved>& moved, const FilteredCauses& causes = {});

@@ -40,7 +40,6 @@ void StartRequester::finish(Time now) {
   retry_at_ = never;
   declined_ = {};
   publishers_asked_ = false;
-  positions_.set_told(false);
   positions_.repair_early_holes(now);
 }
 

@@ -48,9 +48,7 @@ class StartRequester {
       if (const auto start = positions_.apply(now, from.id, entry)) starts.push_back(*start);
     std::ranges::stable_partition(starts, &StartPositions::Start::is_owed);
     for (const StartPositions::Start& start : starts) start_at(start);
-    if (tell.more) return;
-    finish(now);
-    positions_.set_told(true);
+    if (!tell.more) finish(now);
   }
   // The peer cannot supply start positions: it is new itself, receives no events, or is unreachable.
   void on_declined(Time now, const PeerId& peer);
