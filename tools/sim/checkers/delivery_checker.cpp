@@ -36,11 +36,7 @@ Ghost::Heard DeliveryChecker::on_delivery(const SimPeer& peer, const Delivery& d
 }
 
 void DeliveryChecker::on_gap(const SimPeer& peer, const GapNotice& gap) {
-  const SimTopic* topic = cluster_.topics.find(gap.topic);
-  // A subscription keeps the start positions of its replica after that replica was replaced.
-  const TopicRecord* record = topic ? cluster_.replicas.record(*topic) : nullptr;
-  ghost_.gap(cluster_.now(), peer.index(), gap,
-             record && (cluster_.replicas.stores(peer, *topic) || record->had(peer.id())));
+  ghost_.gap(cluster_.now(), peer.index(), gap);
 }
 
 void DeliveryChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) {
@@ -54,8 +50,10 @@ void DeliveryChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) 
     case TopicNotice::Kind::live: return ghost_.ready(now, peer.index(), notice.topic, notice.reader);
     case TopicNotice::Kind::absent: {
       const Duration age{static_cast<Duration::rep>(peer.self().wall_us(peer.now()) - notice.number)};
+      const bool is_for_all = notice.peer != PeerId{} && notice.reader == ReaderId{};
       // A monotonic clock may be 1 % slow.
-      return ghost_.period(now, peer.index(), notice.topic, now - age - age / 99, notice.reader);
+      return ghost_.period(now, peer.index(), notice.topic, now - age - age / 99,
+                           is_for_all ? std::nullopt : std::optional{notice.reader});
     }
     case TopicNotice::Kind::fenced:
       if (const SimTopic* topic = cluster_.topics.find(notice.topic))

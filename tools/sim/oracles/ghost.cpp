@@ -310,7 +310,7 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
   return heard;
 }
 
-void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) {
+void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap) {
   const auto bad = [&](const std::string& what) {
     verdicts_.add(now, "gap", "peer " + std::to_string(peer) + ": " + what);
   };
@@ -354,7 +354,7 @@ void Ghost::gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps) 
   // knows whose they were: there a gap may reach back too far.
   const Session& s = sessions_[session];
   const bool told = topics_[topic].contract.reliability != Reliability::unreliable && s.filters.empty() &&
-                    !topics_[topic].aimed && !keeps;
+                    !topics_[topic].aimed;
   if (const Duration early = s.opened - stream.events[gap.first.raw() - 1].at;
       told && gap.reason == GapReason::lost && s.reader == ReaderId{} && got.last == 0 && early > soon)
     bad(name(stream, gap.first.raw()) + " to " + std::to_string(gap.last.raw()) +
@@ -443,10 +443,9 @@ void Ghost::judge_condition(Time now, const NumberJudge::Event& event, const Num
                   which + " was delivered, but its publisher was notified that it was rejected");
 }
 
-void Ghost::period(Time now, std::uint32_t peer, TopicTag tag, Time since, ReaderId reader) {
+void Ghost::period(Time now, std::uint32_t peer, TopicTag tag, Time since, std::optional<ReaderId> reader) {
   for (const std::uint32_t session : open_[peer])
-    if (topics_[sessions_[session].topic].tag == tag &&
-        (reader == ReaderId{} || reader == sessions_[session].reader))
+    if (topics_[sessions_[session].topic].tag == tag && (!reader || reader == sessions_[session].reader))
       sessions_[session].gaps.add_period(now, since);
 }
 

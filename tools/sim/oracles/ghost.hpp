@@ -129,12 +129,11 @@ class Ghost {
   // `for_us`: whether the peer takes each for its own; none: it was not asked.
   using ForUs = std::function<bool(const wire::EventView&)>;
   Heard delivered(Time now, std::uint32_t peer, const Delivery& delivery, const ForUs& for_us = {});
-  // `keeps`: the peer is a replica, and goes on where its disk ends.
-  void gap(Time now, std::uint32_t peer, const GapNotice& gap, bool keeps = false);
+  void gap(Time now, std::uint32_t peer, const GapNotice& gap);
   void not_for(Time now, std::uint32_t peer, const GapNotice& gap);  // says its peer, who leaves them out
   void ordered(Time now, std::uint32_t peer, Incarnation incarnation, const OrderedNotice& ordered);
-  // A gap with a period.
-  void period(Time now, std::uint32_t peer, TopicTag tag, Time since, ReaderId reader = {});
+  // A gap with a period, for one reader or the live subscription. Without `reader`, it is for all of them.
+  void period(Time now, std::uint32_t peer, TopicTag tag, Time since, std::optional<ReaderId> reader = {});
   // The events just published, from `first` on, form a group.
   void grouped(std::uint32_t peer, TopicTag tag, Seq first);
   void acknowledged(std::uint32_t topic, const StreamKey& key, Seq upto);

@@ -119,7 +119,8 @@ void EffectSink::on_notice(const TopicNotice& notice) {
   if (notice.kind == TopicNotice::Kind::ready) to_.monitors.failures().on_ready(peer_);
   if (cluster_.trace.logs())
     log("notice " + std::to_string(static_cast<int>(notice.kind)) + " in topic " + topic_text(notice.topic) +
-        " " + notice.text);
+        " " + notice.text +
+        (notice.reader == ReaderId{} ? "" : ", reader " + std::to_string(notice.reader.raw())));
 }
 
 void EffectSink::on_taken(const TakenNotice& receipt) {
