@@ -91,6 +91,16 @@ class Restarts(LabTest):
         self.assertIn("total", self.lab.run("topic", "info", "log").text)
         self.assertNotIn("t", stranger.topics())
 
+    def test_a_starting_program_gets_no_old_event_of_partitions_from_a_clock_that_is_ahead(self) -> None:
+        node = self.lab.node("a", disk=True, clock=24 * 3600)
+        node.run("topic", "create", "orders", "--durability", "disk", "--partitions", "2").ok()
+        node.run("pub", "orders", "old", "-k", "key").ok()
+        program = self.python(None, "for event in peer.subscribe('orders'): print(event.text)",
+                              f"Peer({node.address!r}, guest=True, wait=False)")
+        until(lambda: node.run("pub", "orders", "new", "-k", "key").ok() and program.lines(), "an event")
+        self.assertNotIn("old", program.lines())
+        node.stop()
+
     def test_the_other_long_running_commands_go_on(self) -> None:
         node = self.lab.node("a", disk=True)
         node.run("queue", "create", "q", "--durable").ok()

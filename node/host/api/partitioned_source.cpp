@@ -2,7 +2,6 @@
 #include "node/host/api/partitioned_source.hpp"
 
 #include "node/host/api/subscribing.hpp"
-#include "node/host/base/clock.hpp"
 #include "node/host/delivery/subscription_state.hpp"
 #include "node/host/queues/lease_feed.hpp"
 #include "node/host/topics/known_partitions.hpp"
@@ -18,11 +17,12 @@ namespace boato {
 PartitionedSource::PartitionedSource(std::string name, SubscribeOptions options, Handler handler)
     : PartitionFollower{std::move(name)},
       options_{std::move(options)},
-      handler_{handler ? std::make_shared<const Handler>(std::move(handler)) : nullptr},
-      started_us_{wall_now_us()} {}
+      handler_{handler ? std::make_shared<const Handler>(std::move(handler)) : nullptr} {}
 
 ApiCall<void> PartitionedSource::start(PeerCommon& peer) {
-  const PartitionLayout layout = known_partitions(peer.host->core(), name());
+  const PeerCore& core = peer.host->core();
+  const PartitionLayout layout = known_partitions(core, name());
+  const bool knew_directory = core.directory().compared() && !core.self().is_leaf();
   Result<void> started;
   if (layout.count > 0) {
     paused_ = true;  // no handler runs unless all partitions can be subscribed
@@ -32,16 +32,20 @@ ApiCall<void> PartitionedSource::start(PeerCommon& peer) {
     parts_.push_back({name()});
     started = co_await subscribe_part(peer, 0, options_.from);
   }
-  was_declared_ = layout.count > 0 || is_declared_topic(peer.host->core(), name());
+  knew_partitions_ = layout.count > 0 || is_declared_topic(core, name()) || knew_directory;
   has_started_ = true;
   co_return started;
 }
 
 // All events of a partition that is younger than the subscription are new. A cursor or a group may be older
 // than any added partition.
-Start PartitionedSource::start_in(const TopicRecord* partition, bool added) const {
+Start PartitionedSource::start_in(const PeerCore& core, const TopicRecord* partition, bool added) const {
   if (!partition || options_.optimistic) return options_.from;
-  const bool is_younger = was_declared_ || (has_started_ && partition->created_us > started_us_);
+  // The subscription has waited in an implicit topic. A creator dates its record after all that it knows.
+  const TopicRecord* former = core.directory().find(name());
+  const bool has_waited = former && (former->creator == core.self().id || core.topic_ready(former->tag)) &&
+                          partition->created_us > former->created_us;
+  const bool is_younger = knew_partitions_ || (has_started_ && has_waited);
   const bool has_cursor = !options_.durable.empty() || !options_.group.empty();
   if (!is_younger && !(added && has_cursor)) return options_.from;
   if (partition->contract.durability == Durability::disk) return Start::beginning();
@@ -62,7 +66,7 @@ ApiCall<void> PartitionedSource::follow(PeerCommon& peer, PartitionLayout layout
       if (part == parts_.end()) part = parts_.insert(part, Part{topic});
       if (!part->source)
         missing.emplace_back(static_cast<std::size_t>(part - parts_.begin()),
-                             start_in(record, index >= layout.original));
+                             start_in(peer.host->core(), record, index >= layout.original));
     }
     partitioned_ = true;
   }

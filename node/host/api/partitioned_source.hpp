@@ -43,7 +43,7 @@ class PartitionedSource final : public ItemSource,
 
   ApiCall<void> subscribe_part(PeerCommon& peer, std::size_t index, Start from);
   void report_failure(PeerCommon& peer, const Error& error);
-  [[nodiscard]] Start start_in(const TopicRecord* partition, bool added) const;
+  [[nodiscard]] Start start_in(const PeerCore& core, const TopicRecord* partition, bool added) const;
   [[nodiscard]] std::vector<Source> sources(bool only_counted) const;
   // False: the application does not get this status. It may rename the status.
   bool merge(std::size_t index, Status& status);
@@ -51,10 +51,9 @@ class PartitionedSource final : public ItemSource,
   void merge_polled(std::size_t index, ItemSource& source, std::vector<Item>& items);
 
   const SubscribeOptions options_;
-  const std::shared_ptr<const Handler> handler_;  // null if it is polled
-  const std::uint64_t started_us_;
-  bool was_declared_ = false, has_started_ = false;  // loop thread
-  int poll_fd_ = -1;                                 // it is set before the application has the subscription
+  const std::shared_ptr<const Handler> handler_;        // null if it is polled
+  bool knew_partitions_ = false, has_started_ = false;  // loop thread
+  int poll_fd_ = -1;  // it is set before the application has the subscription
   std::atomic<bool> partitioned_{false}, paused_{false}, cancelled_{false};
   // poll() has returned nothing yet. Ready partitions are paused meanwhile, so that `ready` is the first
   // item.
