@@ -26,6 +26,8 @@ void recover_wiped_topics(World& world) {
           !peer.core().recover_topic(peer.now(), view->name, peer.id()))
         continue;
       world.checkers().ghost().lost_replica(topic.ghost_index);
+      // The checker misses the wipe of the last disk if no peer runs at that time.
+      if (wiped == std::ssize(view->replicas)) world.checkers().ghost().refounded(topic.tag);
       world.finish_step(peer.index());
       break;
     }
