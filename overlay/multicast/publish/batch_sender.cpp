@@ -12,6 +12,17 @@
 namespace boato {
 namespace {
 
+// The next attempt of an anycast reads the event from the cache. A suspension may have outlasted its time
+// there.
+void renew_in_cache(Time now, const MulticastContext& context, const wire::BatchView& batch,
+                    const EventRef& bytes, Effects& fx) {
+  const auto own = context.streams.find(StreamKey{batch.publisher, batch.incarnation});
+  if (!own) return;
+  if (const CachedBatch* cached = context.cache.find(context.slot, *own, batch.first))
+    context.cache.drop(cached->id);
+  context.cache.put(now, {context.slot, *own, Trust::verified}, batch, bytes, fx);
+}
+
 // The leaf fetches the batch if it has not arrived before this frame.
 void remind_leaf(const MulticastContext& context, std::uint64_t place, const wire::BatchView& batch,
                  Effects& fx) {
@@ -73,6 +84,7 @@ void BatchSender::reroute(Time now, Duty duty, Effects& fx) {
       log_.set_sent_upto(std::min(log_.sent_upto(), seq_before(batch->first)));
     return;
   }
+  if (duty.in_person) renew_in_cache(now, context_, *batch, duty.batch, fx);
   if (participation_.guest())
     // The entry has failed. The next entry gets this batch and all later ones.
     log_.set_sent_upto(std::min(log_.sent_upto(), seq_before(batch->first)));
