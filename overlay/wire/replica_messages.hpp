@@ -51,7 +51,7 @@ struct SettledBefore {
 struct Abstention {
   static constexpr Kind kind = Kind::have_not;
   TopicTag topic;
-  Bytes denied;  // It is empty.
+  Bytes denied;  // In a disk topic, a peer that is no replica puts its denials here. Otherwise it is empty.
   Bytes streams;
   static constexpr auto fields = Fields<&Abstention::topic, &Abstention::denied, &Abstention::streams>{};
 };

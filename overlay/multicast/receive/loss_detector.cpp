@@ -41,8 +41,13 @@ void LossDetector::on(Time now, const LinkInfo& from, const wire::HaveNot& have_
 }
 
 void LossDetector::on(Time now, const LinkInfo& from, const wire::Abstention& abstention, Effects& fx) {
-  if (!well_formed_have(abstention.streams)) return refuse_malformed(context_, from, fx);
-  HaveReader reader{abstention.streams};
+  // The denial of a peer that says it is no replica must not count as that of a disk.
+  const bool denies = !abstention.denied.empty();
+  if (denies && !(context_.on_disk && is_replica(from.peer)))
+    return on(now, from, wire::HaveNot{abstention.topic, abstention.denied}, fx);
+  const Bytes streams = denies ? abstention.denied : abstention.streams;
+  if (!well_formed_have(streams)) return refuse_malformed(context_, from, fx);
+  HaveReader reader{streams};
   for (HaveEntry entry; reader.next(entry);) judge_.on_abstained(now, from, entry.tag, fx);
 }
 

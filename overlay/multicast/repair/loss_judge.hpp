@@ -59,6 +59,9 @@ class LossJudge {
   [[nodiscard]] bool awaits_publisher(Time now, StreamTag stream, Seq last) const;
   // A leaf does not know the other leaves. It gets no denial while this peer waits for such a publisher.
   [[nodiscard]] bool awaits_leaf(StreamTag stream, Seq last) const;
+  [[nodiscard]] bool is_disk_replica() const {
+    return context_.kept && context_.on_disk && context_.replicas->has(context_.self.id);
+  }
   [[nodiscard]] bool is_intact() const { return !own_state_ || own_state_().is_intact; }
   // The unreachable peers for which a verdict waits.
   [[nodiscard]] const std::vector<PeerId>& awaited() const { return awaited_; }
@@ -121,9 +124,6 @@ class LossJudge {
   // The missing events above `after`, as far as one request can name them.
   [[nodiscard]] HaveEntry missing(const Inquiry& inquiry, Seq after) const;
   [[nodiscard]] std::vector<PeerId> required_peers(Time now, Inquiry& inquiry) const;
-  [[nodiscard]] bool is_disk_replica() const {
-    return context_.kept && context_.on_disk && context_.replicas->has(context_.self.id);
-  }
   [[nodiscard]] bool may_know_publisher(const Inquiry& inquiry, const PeerId& replica) const;
   [[nodiscard]] Seq denied_by_disks(const Inquiry& inquiry) const;
   [[nodiscard]] bool is_denied_by(const PeerId& publisher, StreamTag stream, Seq last) const;

@@ -58,7 +58,7 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
   std::array<std::byte, 4 * have_entry_bytes_max> buffer, undecided_buffer;
   HaveWriter missing{buffer}, undecided{undecided_buffer};
   const auto flush_missing = [&] {
-    if (!missing.empty()) fx.send(from.id, Flow::control, wire::HaveNot{context_.tag, missing.written()});
+    if (!missing.empty()) send_denial(from.id, missing.written(), fx);
     missing = HaveWriter{buffer};
   };
   const auto not_cached = [&](StreamTag stream, Seq upto, std::span<const SeqRange> ranges) {
@@ -116,7 +116,15 @@ void PullServer::send_batches(LinkId to, std::span<const EventRef> batches, Effe
 
 void PullServer::send_have_not(LinkId to, StreamTag stream, SeqRange range, Effects& fx) const {
   const SingleHaveEntry entry{stream, seq_before(range.first), std::span{&range, 1}};
-  fx.send(to, Flow::control, wire::HaveNot{context_.tag, entry.bytes()});
+  send_denial(to, entry.bytes(), fx);
+}
+
+// A requester with an outdated record may take this peer for a replica, although it has deleted its copy.
+void PullServer::send_denial(LinkId to, Bytes streams, Effects& fx) const {
+  if (context_.on_disk && !judge_.is_disk_replica())
+    fx.send(to, Flow::control, wire::Abstention{context_.tag, streams, {}});
+  else
+    fx.send(to, Flow::control, wire::HaveNot{context_.tag, streams});
 }
 
 void PullServer::send_busy(const LinkInfo& to, Effects& fx) const {

@@ -51,6 +51,7 @@ class PullServer {
   [[nodiscard]] bool answer_from_cache(StreamIndex stream, SeqRange range, Answer& answer, Effects& fx);
   // False: the store has nothing in these ranges.
   [[nodiscard]] bool leave_to_store(StreamTag stream, std::span<const SeqRange> ranges);
+  void send_denial(LinkId to, Bytes streams, Effects& fx) const;
   void send_expired(LinkId to, Bytes requested, Effects& fx) const;
   [[nodiscard]] Seq evicted_upto(StreamTag stream) const;
 
