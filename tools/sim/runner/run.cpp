@@ -40,6 +40,16 @@ std::pair<std::uint64_t, std::uint64_t> configurations_and_copies(const Cluster&
   return {sum, copies};
 }
 
+// A link is pinged often for a while after its last request for events.
+bool has_mostly_awake_links(const Cluster& cluster) {
+  std::ptrdiff_t surplus = 0;
+  for (const SimPeer& peer : cluster.peers)
+    if (peer.up())
+      for (const LinkInfo& link : peer.core().links().all())
+        surplus += peer.now() - link.last_work < MembershipConfig{}.quiet_after ? 1 : -1;
+  return surplus > 0;
+}
+
 }  // namespace
 
 bool Report::good() const {
@@ -310,7 +320,10 @@ Report Run::finish() {
       const auto replicas = configurations_and_copies(world_->cluster());
       before = world_->monitors().collector().traffic();
       since = world_->now();
+      const bool was_repairing = !scenario_.long_faults && scenario_.judge_rest &&
+                                 scenario_.quiet >= calm_after && has_mostly_awake_links(world_->cluster());
       until(done_ + std::min(scenario_.quiet / 2, rest));
+      if (was_repairing && period == 0) continue;
       if (!scenario_.long_faults || configurations_and_copies(world_->cluster()) == replicas) break;
     }
     if (scenario_.judge_rest) {
