@@ -47,7 +47,10 @@ BatchIntake::Outcome BatchIntake::receive(Time now, const LinkInfo& from, const 
     return drop(DropReason::window, fx);
   }
   if (listed) {
+    const bool had_holes = !context_.streams[stream].sparse() && !context_.streams[stream].complete();
     sparse_.make_sparse(stream);
+    // The Voucher takes the holes over from the Puller, even if this batch is a duplicate.
+    if (had_holes) voucher_.on_hole(now, stream);
     sparse_.skip_filtered(now, stream, *listed, batch.first);
   }
   if (context_.streams[stream].sparse()) sparse_.note_moved(stream);
