@@ -5,6 +5,7 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/interest/summariser.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/parse/topic_pattern.hpp"
 #include "overlay/wire/contract.hpp"
 
 #include <algorithm>
@@ -141,7 +142,10 @@ void TopicClients::close(std::uint32_t index, std::uint32_t topic) {
         std::ranges::any_of(cluster_.subscriptions.topics(index), [&](const TopicUse& other) {
           return other.subscribe && cluster_.topics[other.topic].tag == closed.tag;
         });
-    if (!stays_in_domain) ghost_.closed(cluster_.now(), index, closed.ghost_index);
+    const bool is_matched = std::ranges::any_of(
+        cluster_.subscriptions.patterns(index),
+        [&](const std::string& pattern) { return pattern_reaches(pattern, closed.name); });
+    if (!stays_in_domain && !is_matched) ghost_.closed(cluster_.now(), index, closed.ghost_index);
     peer.core().close_topic(peer.now(), closed.tag, Use::subscribe);
   }
   if (use->publish) peer.core().close_topic(peer.now(), closed.tag, Use::publish);
