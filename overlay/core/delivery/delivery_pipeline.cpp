@@ -273,7 +273,11 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
       },
       peer_.fx);
   report_wait(topic.application_topic());
+  // A uniform causal topic hides its numbers, so its queue skips expired first ones without a gap.
+  const TotalOrder* hidden = wire::is_total(topic.contract().order) ? nullptr : topic.delivery.total();
+  const bool awaited_first = hidden && hidden->next_number() == 1;
   topic.delivery.on_deadline(now, peer_.fx);
+  if (awaited_first && hidden->next_number() > 1) topic.multicast.report_unproven(now, peer_.fx);
   release(now, topic);
 }
 
