@@ -57,7 +57,13 @@ void StallHandler::on_deadline(Time now, Effects& fx) {
 
   // Frames get lost with their links, so every voter is asked for its status.
   progress_.forget_snapshots();
-  slots_.broadcast(status_.message(wire::OrderWish::state, log_.tail()), fx);
+  const wire::Ordered request = status_.message(wire::OrderWish::state, log_.tail());
+  // Only the leader can end a long wait for new entries. A later leader contacts this voter itself.
+  if (is_follower && slots_.link(epoch_.leader()) && log_.tail() == log_.committed() &&
+      timer_.has_waited(now, 30 * config_.again_max))
+    slots_.send(epoch_.leader(), request, fx);
+  else
+    slots_.broadcast(request, fx);
   if (progress_.is_any_ahead()) fetcher_.retry(now, fx);
 }
 
