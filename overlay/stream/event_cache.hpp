@@ -8,6 +8,7 @@
 // oldest one and is gone.
 #pragma once
 
+#include "overlay/base/block_ring.hpp"
 #include "overlay/base/ring.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/base/slab_rest.hpp"
@@ -156,12 +157,12 @@ class EventCache {
   [[nodiscard]] Time retained_until(const CachedBatch& batch) const;
 
   Config config_;
-  Ring<CachedBatch> entries_;  // by arrival; one without bytes is gone
-  std::uint64_t first_ = 1;    // number of entries_.front()
-  std::uint64_t young_ = 1;    // number of the first entry within age_max: those before it are retained
-  Time ages_at_ = never;       // it does
-  Time expires_at_ = never;    // the first retained ones
-  std::vector<Topic> topics_;  // by topic slot
+  BlockRing<CachedBatch> entries_;  // by arrival; one without bytes is gone
+  std::uint64_t first_ = 1;         // number of entries_.front()
+  std::uint64_t young_ = 1;         // number of the first entry within age_max: those before it are retained
+  Time ages_at_ = never;            // it does
+  Time expires_at_ = never;         // the first retained ones
+  std::vector<Topic> topics_;       // by topic slot
   std::size_t bytes_ = 0;
   std::size_t live_ = 0;
   std::uint64_t evicted_ = 0;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/base/ring.hpp"
 
+#include "overlay/base/block_ring.hpp"
 #include "overlay/base/rng.hpp"
 
 #include <gtest/gtest.h>
@@ -58,6 +59,18 @@ TEST(Ring, AppendsAndCopiesRunsAcrossItsEnd) {
     ring.drop_front(dropped);
     oracle.erase(oracle.begin(), oracle.begin() + static_cast<std::ptrdiff_t>(dropped));
     ASSERT_EQ(run, oracle);
+  }
+}
+
+TEST(BlockRing, KeepsItsOrderAndMovesNoItem) {
+  BlockRing<std::size_t> ring;
+  ring.push_back(0);
+  for (std::size_t oldest = 0; oldest < 200; ++oldest) {
+    const std::size_t* front = &ring.front();
+    for (int i = 0; i < 2; ++i) ring.push_back(oldest + ring.size());
+    ASSERT_EQ(front, &ring.front());
+    for (std::size_t i = 0; i < ring.size(); ++i) ASSERT_EQ(ring[i], oldest + i);
+    ring.pop_front();
   }
 }
 
