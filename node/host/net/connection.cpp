@@ -9,12 +9,14 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <utility>
 
 namespace boato {
 namespace {
 
 // The link orders the bytes that wait, so the kernel keeps few of them.
 constexpr int unsent_bytes_max = 64 << 10, thin_unsent_bytes_max = 4 << 10;
+constexpr std::uint64_t fast_bytes_per_tick = 2 << 20;
 
 // The kernel accepts bytes beyond the limit while its last segment has room.
 bool is_over_thin_limit(int fd) {
@@ -104,6 +106,7 @@ std::size_t Connection::backlog() const {
 
 bool Connection::measure(Time now) {
   const std::uint64_t sealed = link->counters().wire_bytes_out;
+  is_fast = sealed - std::exchange(sealed_at_tick, sealed) >= fast_bytes_per_tick;
   const TransferMeter& meter = link->meter();
   int in_kernel = 0;
   if (sealed > meter.acknowledged() && ::ioctl(socket.fd(), SIOCOUTQ, &in_kernel) != 0) return false;

@@ -71,6 +71,8 @@ struct Connection {
   bool shut = false;                 // our side is closed, we wait for the other's
   bool is_leaf = false;
   bool is_calm = false;  // Nothing has happened or waited since its last tick.
+  bool is_fast = false;  // It has sent megabytes between its last two ticks.
+  std::uint64_t sealed_at_tick = 0;
   Time up_at{};
   std::uint64_t key_print = 0;  // of the network key of its handshake (LinkRenewal)
   Time retire_at = never;       // it is being replaced, and ends then at the latest

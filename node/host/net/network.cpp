@@ -15,7 +15,9 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t buffer_bytes = 64 << 10;
+// Larger writes wake the receiver less often. Only fast links get them, because no frame overtakes sealed
+// bytes.
+constexpr std::size_t buffer_bytes = 64 << 10, fast_buffer_bytes = 256 << 10;
 
 }  // namespace
 
@@ -164,6 +166,7 @@ void Network::on_readable(Time now, Connection& c) {
     charge_verifications(now, c, verifications_on_this_thread() - verified);
     if (static_cast<std::size_t>(n) < room || c.paused)
       return;  // dry, most likely: asking again costs a call
+    in_.resize(fast_buffer_bytes);
   }
 }
 
@@ -330,7 +333,8 @@ bool Network::report(Time now) {
 void Network::flush_one(Time now, Connection& c) {
   if (!c.link || !c.socket.is_open()) return;
   const int readable = c.paused ? 0 : UV_READABLE;
-  switch (c.flush(out_)) {
+  if (c.is_fast) out_.resize(fast_buffer_bytes);
+  switch (c.flush(std::span{out_}.first(c.is_fast ? fast_buffer_bytes : buffer_bytes))) {
     case Connection::Sent::broken: return gone(now, c, CloseReason::cut, "connection lost");
     case Connection::Sent::waits: c.socket.watch(readable | UV_WRITABLE); break;
     case Connection::Sent::all:
