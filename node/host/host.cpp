@@ -126,6 +126,7 @@ void Host::run() {
   };
   // An executor is the application's code. It may need a lock that the publishing thread holds.
   DeliveryThread& delivery = *common_->delivery;
+  delivery.assist(common_->loop);
   common_->loop.run(loop_->native(), loop_->native_wake(), turns,
                     {[&] { return delivery.has_loop_handlers(); }, [&] { delivery.run_loop_handlers(); }},
                     !delivery.has_executor());

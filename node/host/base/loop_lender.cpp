@@ -2,6 +2,7 @@
 #include "node/host/base/loop_lender.hpp"
 
 #include "node/host/base/process.hpp"
+#include "node/host/base/shared_wait.hpp"
 #include "node/host/base/stand_in.hpp"
 
 #include <poll.h>
@@ -41,12 +42,18 @@ void LoopLender::run(uv_loop_t& loop, uv_async_t& wake, Turn turn, Handlers hand
     if (timeout == 0) continue;
     wakes_at_ms_ = next_wake_ms();
     idle_ = lend;
+    const SharedWait* const shared = shared_wait_.get();
+    uses_shared_wait_ = shared != nullptr;
     lock.unlock();
-    ::poll(&events, 1, timeout);
+    if (shared)
+      shared->wait_as_owner(timeout);
+    else
+      ::poll(&events, 1, timeout);
     lock.lock();
     idle_ = false;
   }
   turn_ = nullptr;
+  shared_wait_.reset();
 }
 
 // The loop thread may have returned and gone to sleep meanwhile, so it is woken.
@@ -56,7 +63,7 @@ void LoopLender::stand_in() {
   uv_run(loop_, UV_RUN_NOWAIT);
   const bool runs = turn_();
   stood_in_ = true;
-  if (wakes_at_ms_ > 0) uv_async_send(wake_);
+  if (wakes_at_ms_ > 0) wake_loop_thread();
   pollfd events{runs ? uv_backend_fd(loop_) : -1, POLLIN, 0};
   const int timeout = runs && uv_backend_timeout(loop_) == 0 ? 0 : 1;
   lock.unlock();
@@ -69,15 +76,36 @@ std::uint64_t LoopLender::next_wake_ms() const {
   return timeout < 0 ? UINT64_MAX : uv_now(loop_) + static_cast<std::uint64_t>(timeout);
 }
 
+// The deputy would take the loop's own wake-up.
+void LoopLender::wake_loop_thread() const {
+  if (shared_wait_) shared_wait_->wake_owner();
+  if (!uses_shared_wait_) uv_async_send(wake_);
+}
+
 bool LoopLender::borrow() {
   // A forked child shares the sockets and session keys of its parent, so it must not send.
   if (!idle_ || process_ != ::getpid()) return false;
+  const SignalBlock blocked;  // a turn may start threads
+  return lend(false);
+}
+
+bool LoopLender::lend(bool reads_sockets) {
   const std::unique_lock lock{mutex_, std::try_to_lock};
   if (!lock || !idle_.exchange(false)) return false;
-  const SignalBlock blocked;  // a turn may start threads
+  if (reads_sockets) uv_run(loop_, UV_RUN_NOWAIT);
   idle_ = turn_();
-  if (!idle_ || next_wake_ms() < wakes_at_ms_ || handlers_.due()) uv_async_send(wake_);
+  if (!idle_ || next_wake_ms() < wakes_at_ms_ || handlers_.due()) wake_loop_thread();
   return true;
+}
+
+// The descriptors are made on demand, so a peer without handlers has none.
+std::shared_ptr<const SharedWait> LoopLender::share_wait() {
+  const std::unique_lock lock{mutex_, std::try_to_lock};
+  if (!lock || !idle_) return nullptr;
+  if (!shared_wait_)
+    if (auto made = std::make_shared<const SharedWait>(uv_backend_fd(loop_)); made->is_open())
+      shared_wait_ = std::move(made);
+  return uses_shared_wait_ ? shared_wait_ : nullptr;
 }
 
 }  // namespace boato

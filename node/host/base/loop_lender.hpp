@@ -11,9 +11,12 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
 
 namespace boato {
+
+class SharedWait;
 
 class LoopLender {
  public:
@@ -29,9 +32,17 @@ class LoopLender {
   // Any thread. Does one turn. False: the loop is busy or has ended, and nothing was done.
   [[nodiscard]] bool borrow();
 
+  // One thread, the deputy, may wait for the sockets in place of the loop thread. It then does the turn, and
+  // so needs no wake-up for the work that the turn gives it. Null: the loop is busy or is not lent.
+  [[nodiscard]] std::shared_ptr<const SharedWait> share_wait();
+  // The deputy calls this when its wait has found events. False: as for borrow().
+  [[nodiscard]] bool read_sockets() { return lend(true); }
+
  private:
   [[nodiscard]] std::uint64_t next_wake_ms() const;
   void stand_in();
+  [[nodiscard]] bool lend(bool reads_sockets);
+  void wake_loop_thread() const;
 
   std::atomic<bool> idle_{false};
   std::atomic<pid_t> process_{0};
@@ -40,7 +51,8 @@ class LoopLender {
   uv_async_t* wake_ = nullptr;
   Turn turn_;
   Handlers handlers_;
-  bool stood_in_ = false;
+  std::shared_ptr<const SharedWait> shared_wait_;
+  bool stood_in_ = false, uses_shared_wait_ = false;
   std::uint64_t wakes_at_ms_ = 0;
 };
 

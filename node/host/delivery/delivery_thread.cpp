@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/delivery/delivery_thread.hpp"
 
+#include "node/host/base/loop_lender.hpp"
+#include "node/host/base/shared_wait.hpp"
 #include "node/host/delivery/subscription_state.hpp"
 
 #include <thread>
 
 namespace boato {
 namespace {
+
+// After so many turns that bring it no work, the thread leaves the sockets to the loop thread.
+constexpr unsigned deputy_turns_max = 8;
 
 thread_local const DeliveryThread* handlers_of = nullptr;
 
@@ -74,8 +79,7 @@ void DeliveryThread::post(Task callback) {
   std::unique_lock lock{mutex_};
   if (has_ended_) return;
   tasks_.push_back(std::move(callback));
-  lock.unlock();
-  work_.notify_one();
+  unlock_and_wake(lock);
 }
 
 void DeliveryThread::post_completion(Task callback) {
@@ -83,18 +87,17 @@ void DeliveryThread::post_completion(Task callback) {
   const bool stopping = stopping_;
   if (!stopping && !executor_) {
     completions_.push_back(std::move(callback));
-    lock.unlock();
-    return work_.notify_one();
+    return unlock_and_wake(lock);
   }
   lock.unlock();
   stopping ? call(callback) : post(std::move(callback));
 }
 
 void DeliveryThread::post_log(Task line) {
-  std::lock_guard lock{mutex_};
+  std::unique_lock lock{mutex_};
   if (has_ended_ || log_.size() >= log_lines_max) return;
   log_.push_back(std::move(line));
-  work_.notify_one();
+  unlock_and_wake(lock);
 }
 
 void DeliveryThread::schedule(std::span<const std::shared_ptr<SubscriptionState>> subscriptions) {
@@ -110,9 +113,11 @@ void DeliveryThread::schedule(std::span<const std::shared_ptr<SubscriptionState>
       ready_.push_back(subscription);
   }
   has_loop_handlers_ = !ready_on_loop_.empty();
-  const bool has_work = !ready_.empty();
-  lock.unlock();  // the woken thread would block on it
-  if (has_work) work_.notify_one();
+  if (has_loop_handlers_) loop_ = nullptr;  // The loop thread must read the sockets for these handlers.
+  if (ready_.empty())
+    lock.unlock();
+  else
+    unlock_and_wake(lock);
   for (const auto& subscription : for_executor) {
     executor_([self = shared_from_this(), subscription] {
       while (self->deliver(*subscription)) {
@@ -133,12 +138,48 @@ void DeliveryThread::run_loop_handlers() {
 void DeliveryThread::end_loop_handlers() {
   std::unique_lock lock{mutex_};
   loop_has_ended_ = true;
+  loop_ = nullptr;
+  if (is_deputy_) shared_wait_->wake_deputy();
+  ended_.wait(lock, [this] { return !is_deputy_; });
+  shared_wait_.reset();
   const auto ready = std::exchange(ready_on_loop_, {});
   lock.unlock();
   schedule(ready);
 }
 
+void DeliveryThread::assist(LoopLender& loop) {
+  const std::lock_guard lock{mutex_};
+  loop_ = &loop;
+}
+
+// The woken thread would block on the lock.
+void DeliveryThread::unlock_and_wake(std::unique_lock<std::mutex>& lock) {
+  const auto wait = awaits_sockets_.exchange(false) ? shared_wait_ : nullptr;
+  lock.unlock();
+  if (wait)
+    wait->wake_deputy();
+  else
+    work_.notify_one();
+}
+
+// Waits for the sockets or for work, and does one turn of the loop. False: it has done none.
+bool DeliveryThread::read_sockets(std::unique_lock<std::mutex>& lock) {
+  LoopLender* const loop = loop_;
+  if (loop && !shared_wait_) shared_wait_ = loop->share_wait();
+  if (!loop || !shared_wait_) return false;
+  const SharedWait& wait = *shared_wait_;
+  awaits_sockets_ = is_deputy_ = true;
+  lock.unlock();
+  bool has_read = false;
+  wait.wait_as_deputy([&] { has_read = awaits_sockets_.exchange(false) && loop->read_sockets(); });
+  lock.lock();
+  awaits_sockets_ = is_deputy_ = false;
+  if (loop_has_ended_) ended_.notify_all();
+  return has_read;
+}
+
 void DeliveryThread::run() {
+  unsigned turns_left = 0;
   std::vector<Task> tasks, log;
   std::vector<std::shared_ptr<SubscriptionState>> ready, again;
   std::unique_lock lock{mutex_};
@@ -146,12 +187,14 @@ void DeliveryThread::run() {
     const auto has_work = [this] {
       return !tasks_.empty() || !completions_.empty() || !log_.empty() || !ready_.empty();
     };
+    while (turns_left > 0 && !stopping_ && !has_work()) turns_left = read_sockets(lock) ? turns_left - 1 : 0;
     work_.wait(lock, [&] { return stopping_ || has_work(); });
     if (stopping_ && (!has_work() || std::chrono::steady_clock::now() >= give_up_)) break;
     run_completions(lock);
     tasks.swap(tasks_);
     log.swap(log_);
     ready.swap(ready_);
+    if (!ready.empty() || !tasks.empty()) turns_left = deputy_turns_max;
     lock.unlock();
 
     for (const Task& line : log) call(line);

@@ -17,6 +17,8 @@
 
 namespace boato {
 
+class LoopLender;
+class SharedWait;
 class SubscriptionState;
 
 class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
@@ -41,6 +43,8 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
   [[nodiscard]] bool has_loop_handlers() const { return has_loop_handlers_; }
   void run_loop_handlers();
   void end_loop_handlers();
+  // Between handlers, the thread reads the sockets of this loop. end_loop_handlers() ends that.
+  void assist(LoopLender& loop);
 
   [[nodiscard]] bool has_executor() const { return static_cast<bool>(executor_); }
   // Whether the calling thread is in a handler or callback of this peer.
@@ -49,6 +53,8 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
  private:
   static constexpr std::size_t log_lines_max = 4096;  // waiting; what comes on top is dropped
   void run();
+  [[nodiscard]] bool read_sockets(std::unique_lock<std::mutex>& lock);
+  void unlock_and_wake(std::unique_lock<std::mutex>& lock);
   void run_completions(std::unique_lock<std::mutex>& lock);
   void call(const Task& task) const noexcept;
   [[nodiscard]] bool deliver(SubscriptionState& subscription) const noexcept;
@@ -61,6 +67,10 @@ class DeliveryThread : public std::enable_shared_from_this<DeliveryThread> {
   std::vector<Task> log_;
   std::vector<std::shared_ptr<SubscriptionState>> ready_, ready_on_loop_;
   std::atomic<bool> has_loop_handlers_{false};
+  LoopLender* loop_ = nullptr;
+  std::shared_ptr<const SharedWait> shared_wait_;
+  bool is_deputy_ = false;
+  std::atomic<bool> awaits_sockets_{false};
   bool loop_has_ended_ = false;
   bool started_ = false, stopping_ = false, has_ended_ = false;
   std::chrono::steady_clock::time_point give_up_{};
