@@ -15,15 +15,61 @@ void LeadershipToken::acquire(Time now, std::uint64_t number) {
   load_ = {now, 0, {}};
 }
 
+// An event that expects a number, or whose group is incomplete, waits for its sync with all later ones.
+void LeadershipToken::offer(const StreamKey& stream, SeqRange events,
+                            std::span<const wire::Condition> conditions) {
+  if (!epoch_.is_leader()) return;
+  timer_.request_flush();
+  const std::uint64_t end = events.last.raw() + 1, run_max = context_.config.run_events;
+  for (std::uint64_t at = events.first.raw(); at < end;) {
+    while (!conditions.empty() && conditions.front().seq.raw() < at) conditions = conditions.subspan(1);
+    const std::uint64_t plain_end = conditions.empty() ? end : std::min(end, conditions.front().seq.raw());
+    Entry run{EntryKind::run,
+              epoch_.promised(),
+              stream,
+              Seq{at},
+              static_cast<std::uint32_t>(std::min(plain_end - at, run_max)),
+              {}};
+    if (run.count == 0) {
+      run.group = conditions.front().group;
+      run.count = run.group.count;
+      if (run.count == 0 || conditions.front().only_as != 0 || at + run.count > end) return;
+    }
+    Entry* const last = offers_.empty() ? nullptr : &offers_.back();
+    if (last && last->stream == stream && last->first.raw() + last->count == at && last->group.count == 0 &&
+        run.group.count == 0 && last->count + run.count <= run_max)
+      last->count += run.count;
+    else
+      offers_.push_back(run);
+    at += run.count;
+  }
+}
+
+// Such an entry counts at no voter before its payload is synced there (A2), so a failed write cannot leave a
+// committed number without an event. Only stored events decide where a stream begins in the log.
+void LeadershipToken::number_offers(std::span<const Entry> offers) {
+  for (const Entry& run : offers) {
+    if (log_.tail() - log_.committed() >= context_.config.window_entries) return;
+    const Seq numbered = log_.numbered(run.stream);
+    if (numbered != Seq{} && run.first == next(numbered) && run.epoch == log_.epoch() &&
+        !log_.is_over(run.stream))
+      log_.append(run);
+  }
+}
+
 // A3: only the token's holder assigns numbers, at the end of its log, to payload that it has, and in the
 // order of each stream. So each position of an epoch has one writer, and each event has one number.
 void LeadershipToken::assign_numbers(Time now) {
+  const std::vector<Entry> offers = std::exchange(offers_, {});
   if (!epoch_.is_leader()) return;
   const SequencerConfig& config = context_.config;
   const std::uint64_t uncommitted = log_.tail() - log_.committed();
-  if (!log_.pending() || uncommitted >= config.window_entries || changer_.pause_for_catch_up(now)) return;
+  if ((!log_.pending() && offers.empty()) || uncommitted >= config.window_entries ||
+      changer_.pause_for_catch_up(now))
+    return;
   const std::uint64_t former_tail = log_.tail();
   log_.number_pending(epoch_.promised(), config.window_entries - uncommitted, config.run_events);
+  number_offers(offers);
   if (load_.events == 0) load_.since = now;
   for (std::uint64_t lsn = former_tail + 1; lsn <= log_.tail(); ++lsn) {
     const Entry entry = log_.entry(lsn);

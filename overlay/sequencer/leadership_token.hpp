@@ -12,6 +12,8 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <vector>
 
 namespace boato::sequencer {
 
@@ -33,6 +35,8 @@ class LeadershipToken {
 
   // Makes this voter the leader with token `number` of the promised epoch.
   void acquire(Time now, std::uint64_t number);
+  // The owner has begun to write these events. The next assign_numbers() may number them, and forgets them.
+  void offer(const StreamKey& stream, SeqRange events, std::span<const wire::Condition> conditions);
   // As leader, appends entries for the events that have none.
   void assign_numbers(Time now);
   // As leader, grants the token to another voter if SequencerConfig::rotation calls for it.
@@ -60,6 +64,7 @@ class LeadershipToken {
     Time expires{};
   };
 
+  void number_offers(std::span<const Entry> offers);
   [[nodiscard]] std::optional<Slot> choose_successor(const Seats& configuration) const;
   void transfer(Time now, Slot to, Effects& fx);
 
@@ -76,6 +81,7 @@ class LeadershipToken {
 
   Load load_;          // It is valid in the role `leader`.
   Transfer transfer_;  // It is valid in the role `transferring`.
+  std::vector<Entry> offers_;
   bool can_store_ = true;
 };
 

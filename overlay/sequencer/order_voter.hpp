@@ -73,6 +73,12 @@ class OrderVoter {
   void on_payload(Time now, const StreamKey& stream, Seq upto, Effects& fx) {
     on_payload(now, stream, SeqRange{Seq{1}, upto}, fx);
   }
+  // The owner has begun to write these events to its disk. A leader may number them at once, so that one sync
+  // covers the payload and the entry. on_payload() follows if the write succeeds.
+  void on_writing(const StreamKey& stream, SeqRange events, std::span<const wire::Condition> conditions) {
+    if (is_leader() && !committer_.has_backlog()) timer_.on_progress();
+    token_.offer(stream, events, conditions);
+  }
   // The owner has evicted the payload up to here. A voter that lacks it gets a snapshot instead.
   void on_evicted(const StreamKey& stream, Seq upto) { log_.let_go(stream, upto); }
   void retire_streams(const std::function<bool(const StreamKey&)>& finished) { log_.retire(finished); }

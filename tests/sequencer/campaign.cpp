@@ -32,6 +32,7 @@ VoterWorldOptions draw(std::uint64_t seed) {
   if (rng.chance(0.3)) o.config.window_entries = 1 + rng.below(20);
   if (rng.chance(0.3)) o.config.page_bytes = 20 + rng.below(200);
   if (rng.chance(0.5)) o.spares = 1 + rng.below(4);
+  o.syncs_payload = o.config.disk && seed % 4 == 0;
   return o;
 }
 

@@ -183,5 +183,55 @@ TEST(OrderVoter, RemovedVotersLearnThatTheirRemovalIsCommitted) {
   for (const std::size_t voter : world.all()) EXPECT_EQ(world.voter(voter).view().configuration, 2U) << voter;
 }
 
+// The first event of its stream has a number, and each further sync takes 50 ms.
+struct SlowDisks : VoterWorld {
+  static VoterWorldOptions options() {
+    VoterWorldOptions o = on_disk();
+    o.syncs_payload = true;
+    return o;
+  }
+  SlowDisks() : VoterWorld{options()} {
+    spread = false;
+    publish(stream);
+    run(seconds{1});
+    disk_delay = [](std::size_t) { return milliseconds{50}; };
+  }
+  std::size_t leader = begin(*this), stream = new_stream();
+};
+
+TEST(OrderVoter, OneSyncCoversAnEventAndItsNumber) {
+  SlowDisks world;
+  world.publish(world.stream, 3);
+  world.run(milliseconds{49});
+  EXPECT_EQ(world.judge().numbers(), 1U);
+  world.run(milliseconds{30});
+  EXPECT_EQ(world.judge().numbers(), 4U);
+  EXPECT_EQ(settle(world), "");
+}
+
+TEST(OrderVoter, TheEntryOfAnEventThatNoDiskGetsBecomesVoid) {
+  SlowDisks world;
+  const OrderLog& follower = world.voter((world.leader + 1) % 3).log();
+  world.publish(world.stream, 1, {world.leader});
+  world.end_stream(world.stream);
+  world.run(milliseconds{20});
+  ASSERT_EQ(follower.tail(), follower.committed() + 1);
+  world.crash(world.leader);
+  world.publish(world.new_stream());
+  EXPECT_EQ(settle(world), "");
+  EXPECT_EQ(world.judge().numbers(), 2U);
+}
+
+TEST(OrderVoter, ConditionsAndGroupsHoldForEventsThatAreBeingWritten) {
+  SlowDisks world;
+  world.publish_only_as(9, world.stream);
+  for (const std::uint32_t count : {1U, 1U, 3U}) {
+    world.run(seconds{1});
+    world.publish_group({count, {7, 0, count}}, world.stream);
+  }
+  EXPECT_EQ(settle(world), "");
+  EXPECT_EQ(world.judge().numbers(), 5U);
+}
+
 }  // namespace
 }  // namespace boato::lab

@@ -304,8 +304,8 @@ void VoterWorld::publish(std::size_t stream, std::uint64_t events, std::vector<s
   for (const std::size_t i : to)
     if (up(i))
       at(now_ + Duration{static_cast<Duration::rep>(rng_.below(3000))}, i,
-         [this, i, stream, upto = s.published, life = processes_[i]->starts] {
-           if (processes_[i]->starts == life) hold(i, stream, upto);
+         [this, i, stream, events, upto = s.published, life = processes_[i]->starts] {
+           if (processes_[i]->starts == life) receive(i, stream, {Seq{upto - events + 1}, Seq{upto}});
          });
   copy_payload();
 }
@@ -336,6 +336,19 @@ std::uint64_t& VoterWorld::held(std::size_t i, std::size_t stream) {
   std::vector<std::uint64_t>& held = processes_[i]->held;
   if (held.size() <= stream) held.resize(streams_.size());
   return held[stream];
+}
+
+void VoterWorld::receive(std::size_t i, std::size_t stream, SeqRange events) {
+  if (!options_.syncs_payload) return hold(i, stream, events.last.raw());
+  turn(i, [&](OrderVoter& voter, Effects&) {
+    voter.on_writing(streams_[stream].key, events, streams_[stream].conditions);
+  });
+  Duration takes{
+      static_cast<Duration::rep>(rng_.below(static_cast<std::uint64_t>(options_.sync.count()) + 1))};
+  if (disk_delay) takes += disk_delay(i);
+  at(now_ + takes, i, [this, i, stream, events, life = processes_[i]->starts] {
+    if (processes_[i]->starts == life) hold(i, stream, events.last.raw());
+  });
 }
 
 void VoterWorld::hold(std::size_t i, std::size_t stream, std::uint64_t upto) {

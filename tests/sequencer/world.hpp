@@ -39,6 +39,7 @@ struct VoterWorldOptions {
   double overtake = 0;           // frames that do not wait for those before them
   Duration sync{};               // that a disk takes at most
   std::vector<double> clocks{};  // of each voter: how many seconds it counts in one; 1 where none is named
+  bool syncs_payload = false;    // A payload takes a sync too, which a crash can prevent.
 };
 
 class VoterWorld {
@@ -156,6 +157,7 @@ class VoterWorld {
   void write(std::size_t voter);
   [[nodiscard]] SequencerConfig config_of(std::size_t voter) const;
   [[nodiscard]] std::string line(std::size_t voter) const;  // base/decided/whole/tail of its log, and more
+  void receive(std::size_t voter, std::size_t stream, SeqRange events);
   void hold(std::size_t voter, std::size_t stream, std::uint64_t upto);
   [[nodiscard]] std::uint64_t& held(std::size_t voter, std::size_t stream);
   void judge_run(const OrderedRun& run, std::size_t quorum);

@@ -106,6 +106,10 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
   const StreamTag tag = peer_.stream_tag(topic.id, stream);
   Holder& holder = *topic.replication->holder;
   const KeptStream* kept = holder.kept().find(tag);
+  // The voter runs again when the payload that is being written is synced.
+  if (kept && kept->stored.frontier() < upto && upto <= kept->asked_upto && !kept->in_flight.empty() &&
+      kept->in_flight[0].first == next(kept->stored.frontier()))
+    return;
   topic.multicast.expect(now, tag, upto);
   if (kept && kept->begins <= upto && kept->stored.frontier() >= upto)
     return topic.voter()->on_payload(now, stream, {kept->begins, upto}, peer_.fx);

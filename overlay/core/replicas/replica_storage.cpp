@@ -88,7 +88,7 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
                  log_full ? voter->log().streams() : log.kept().size(), peer_.fx);
     return peer_.fx.drop(DropReason::streams_full, topic.tag, seen->batch.publisher, seen->batch.count);
   }
-  log.keep(now, tag, seen->batch, seen->bytes, journal_of(topic), peer_.fx);
+  store(now, topic, tag, seen->batch, seen->bytes);
   // Repair may have given up on earlier events while no catch-up could want them.
   const Stream& stream = topic.streams[seen->stream];
   const Seq hole = next(log.stored_upto(tag));
@@ -96,6 +96,23 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
       before > Seq{} && stream.frontier() > Seq{} && (is_new || log.lacks(tag, {hole, hole})))
     topic.replication->catch_up->want(now, tag, stream.key(), std::min(before, stream.frontier()));
   log.tell(peer_.fx);
+}
+
+// A voter syncs a batch together with its entry. The leader makes that entry now, and a follower awaits it.
+void ReplicaStorage::store(Time now, TopicState& topic, StreamTag stream, const wire::BatchView& batch,
+                           const EventRef& bytes) {
+  Holder& log = *topic.replication->holder;
+  const SeqRange events{batch.first, batch.last()};
+  const StreamKey key{batch.publisher, batch.incarnation};
+  const OrderVoter* voter = topic.on_disk() ? topic.voter() : nullptr;
+  const bool needs_entry = voter && voter->log().numbered(key) < events.first && log.lacks(stream, events);
+  log.keep(now, stream, batch, bytes, journal_of(topic), peer_.fx);
+  if (!needs_entry || log.lacks(stream, events)) return;
+  if (!voter->is_leader()) return disk_journal_.defer_last();
+  if (disk_journal_.is_full() || disk_journal_.is_stalled(now) || topic.ordering->scan.running()) return;
+  std::vector<wire::Condition> conditions;
+  wire::each_condition(batch, [&](const wire::Condition& condition) { conditions.push_back(condition); });
+  topics_.edit_voter(topic)->on_writing(key, events, conditions);
 }
 
 void ReplicaStorage::count_own_copy(TopicState& topic) {

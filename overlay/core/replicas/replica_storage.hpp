@@ -41,6 +41,9 @@ class ReplicaStorage {
   [[nodiscard]] const RamStore& memory() const { return memory_; }
   // Stores the batch that the topic's multicast has just received, if this peer is a replica.
   void store_received(Time now, TopicState& topic, const LinkInfo& from);
+  // Stores a verified batch at this replica.
+  void store(Time now, TopicState& topic, StreamTag stream, const wire::BatchView& batch,
+             const EventRef& bytes);
   // Counts this replica's copy of the peer's own stream towards the quorum.
   void count_own_copy(TopicState& topic);
   // Frees the in-memory log of a topic that is being closed.

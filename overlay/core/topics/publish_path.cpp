@@ -85,7 +85,7 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
 
   if (view.last() > topic.own_stream.held_back()) topic.delivery.published(now, own, view.last());
   if (topic.replication) topic.replication->settling.published(now, view.first, view.last(), bytes);
-  if (topic.replica()) topic.replication->holder->keep(now, own, view, bytes, storage_.journal_of(topic), fx);
+  if (topic.replica()) storage_.store(now, topic, own, view, bytes);
   if (deliver_locally)
     delivery_.on_batch(now, topic, *arrived);
   else
