@@ -108,8 +108,12 @@ void ReplicaStorage::store(Time now, TopicState& topic, StreamTag stream, const 
   const bool needs_entry = voter && voter->log().numbered(key) < events.first && log.lacks(stream, events);
   log.keep(now, stream, batch, bytes, journal_of(topic), peer_.fx);
   if (!needs_entry || log.lacks(stream, events)) return;
-  if (!voter->is_leader()) return disk_journal_.defer_last();
-  if (disk_journal_.is_full() || disk_journal_.is_stalled(now) || topic.ordering->scan.running()) return;
+  constexpr std::size_t delayed_bytes_max = std::size_t{16}
+                                            << 10;  // A longer write gains from an early start.
+  if (!voter->is_leader() && bytes.size() <= delayed_bytes_max) disk_journal_.defer_last();
+  if (!voter->is_leader() || disk_journal_.is_full() || disk_journal_.is_stalled(now) ||
+      topic.ordering->scan.running())
+    return;
   std::vector<wire::Condition> conditions;
   wire::each_condition(batch, [&](const wire::Condition& condition) { conditions.push_back(condition); });
   topics_.edit_voter(topic)->on_writing(key, events, conditions);
