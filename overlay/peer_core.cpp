@@ -490,6 +490,13 @@ bool PeerCore::publish(Time now, TopicTag tag, wire::BatchBuilder& batch, Seq fi
   return published;
 }
 
+bool PeerCore::preview(Time now, TopicTag topic, Bytes events, Seq first) {
+  const Step core = step(now);
+  if (!core->publisher.preview(topic, events, first)) return false;
+  core->finish_step(now);
+  return true;
+}
+
 bool PeerCore::send_direct(Time now, const PeerId& to, TopicTag topic, wire::Service service, Bytes body) {
   const Step core = step(now);
   if (core->direct.send(to, topic, service, body)) return true;

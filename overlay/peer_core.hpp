@@ -280,6 +280,9 @@ class PeerCore {
   // Publishes a batch. `first` must be the number after last_published(). The batch's
   // slab must belong to the peer's pool. False: the topic is not open for publishing.
   bool publish(Time now, TopicTag topic, wire::BatchBuilder& batch, Seq first);
+  // Sends encoded events to all receivers as a preview (wire/preview.hpp). publish() must get them soon
+  // afterwards. False: the topic, an event or a link does not allow that, and nothing was sent.
+  bool preview(Time now, TopicTag topic, Bytes events, Seq first);
   // The last number of this peer's stream. It is not 0 in a topic that was released and opened again.
   [[nodiscard]] Seq last_published(TopicTag topic) const;
   // Backpressure: false while more than half of the topic's first-hop links are full, one is about to lag,

@@ -213,6 +213,7 @@ if(BOATO_BUILD_TESTS)
     core/long_partition_test.cpp
     core/many_topics_test.cpp
     core/prefix_test.cpp
+    core/preview_test.cpp
     core/receipts_test.cpp
     core/relay_test.cpp
     core/release_test.cpp

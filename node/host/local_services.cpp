@@ -84,7 +84,8 @@ bool LocalServices::step(Time now) {
 }
 
 Time LocalServices::next_deadline() const {
-  return std::min({queues_->next_deadline(), requests_->next_deadline(), keys_->next_deadline()});
+  return std::min({topics_.next_deadline(), queues_->next_deadline(), requests_->next_deadline(),
+                   keys_->next_deadline()});
 }
 
 void LocalServices::end_forbidden(Time now) {

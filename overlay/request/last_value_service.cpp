@@ -3,6 +3,7 @@
 
 #include "overlay/membership/directory.hpp"
 #include "overlay/roster/roster.hpp"
+#include "overlay/wire/preview.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -59,8 +60,8 @@ void LastValueService::harvest() {
   core_.cache().each_after(from, [&](const CachedBatch& cached) {
     const auto topic = topics.find(cached.topic);
     if (topic == topics.end()) return;
-    if (const auto batch = wire::parse_batch(cached.bytes.bytes(), wire::payload_bytes_limit))
-      store_.add(topic->second, *batch, cached.bytes.bytes());
+    const auto batch = wire::parse_batch(cached.bytes.bytes(), wire::payload_bytes_limit);
+    if (batch && !wire::is_preview(*batch)) store_.add(topic->second, *batch, cached.bytes.bytes());
   });
 }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/host/host.hpp"
+#include "overlay/stream/event_cache.hpp"
 #include "tests/host/lab.hpp"
 
+#include <atomic>
 #include <thread>
 
 namespace boato {
@@ -255,6 +258,46 @@ TEST(Publish, RefusesReceiptsThatTheContractDoesNotOffer) {
   EXPECT_EQ(code(reliable.publish(bytes("x"), {.receipt = ReceiptLevel::ordered})), Errc::not_allowed);
   EXPECT_EQ(code(unreliable.publish(bytes("x"), {.receipt = ReceiptLevel::stored})), Errc::not_allowed);
   EXPECT_EQ(unreliable.publish(bytes("x"))->wait(patience)->reached, ReceiptLevel::accepted);
+}
+
+TEST(Publish, PreviewedEventsComeOnceAndAreLastValues) {
+  Peer a = started();
+  Topic topic = opened(a, "t", Contract{.reliability = Reliability::unreliable});
+  Peer b = joined(a);
+  Heard heard, late;
+  auto sub = b.subscribe("t", {}, heard.handler());
+  ASSERT_TRUE(heard.wait_status(Status::Kind::ready) && topic.wait_members(1, patience));
+  std::vector<std::string> sent;
+  while (sent.size() < 300) {
+    ASSERT_TRUE(topic.publish(bytes(sent.emplace_back(std::to_string(sent.size())))));
+    heard.events(sent.size());
+  }
+  auto last = b.subscribe("t", {.from = Start::last()}, late.handler());
+  EXPECT_THAT(texts(late.events(1)), ElementsAre(sent.back()));
+  EXPECT_EQ(texts(heard.events(sent.size())), sent);
+  PeerCommon& receiver = *PeerAccess::impl(b).common;
+  const auto batches = receiver.inbox.call([&] { return receiver.host->core().cache().newest().raw(); });
+  EXPECT_GT(*batches, sent.size()) << "both previews and signed batches have arrived";
+}
+
+TEST(Publish, TheDeliveryThreadRunsTheLoopBetweenHandlersButNotDuringOne) {
+  Peer a = started();
+  Peer b = joined(a);
+  Heard heard;
+  std::atomic<std::thread::id> handler_thread;
+  const auto loop_thread = [&] { return *PeerAccess::impl(b).common->inbox.call(std::this_thread::get_id); };
+  auto sub = b.subscribe("t", {}, [&](const Item& item) {
+    handler_thread = std::this_thread::get_id();
+    EXPECT_NE(loop_thread(), handler_thread);
+    heard.add(item);
+  });
+  Topic topic = heard_by(a, "t", 1);
+  for (std::size_t sent = 1; loop_thread() != handler_thread; ++sent) {
+    ASSERT_LT(sent, 2000U);
+    ASSERT_TRUE(topic.publish(bytes("x")));
+    heard.events(sent);
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+  }
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include "overlay/base/check.hpp"
 #include "overlay/wire/event_topic.hpp"
+#include "overlay/wire/preview.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
@@ -253,6 +254,7 @@ void Outbox::adopt(Entry& entry, SlabPool& slabs) {
 
 bool Outbox::take(Batch& batch, SlabPool& slabs) {
   batch = Batch{};
+  previewed_bytes_ = previewed_events_ = 0;
   std::unique_lock lock{mutex_};
   while (!signed_.empty() || (!signing_ && !full_.empty())) {
     Entry entry = signed_.empty() ? full_.take_front() : signed_.take_front();
@@ -276,6 +278,20 @@ bool Outbox::take(Batch& batch, SlabPool& slabs) {
   }
   marked_ = false;
   return false;
+}
+
+bool Outbox::preview(const std::function<bool(Bytes events, Seq first)>& send) {
+  const std::lock_guard lock{mutex_};
+  if (closed_ || signing_ || !signed_.empty() || !full_.empty()) return false;
+  const Batch& open = open_.batch;
+  const Bytes events = open.builder.events().subspan(previewed_bytes_);
+  if (events.empty() || events.size() > wire::preview_bytes_max ||
+      !send(events, Seq{open.first.raw() + previewed_events_}))
+    return false;
+  previewed_bytes_ += events.size();
+  previewed_events_ = open.count;
+  marked_ = false;
+  return true;
 }
 
 // The rest of the slab takes the next batch, unless little is left of it. The cache counts a batch's bytes,

@@ -18,6 +18,7 @@
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <span>
@@ -141,6 +142,11 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   void stop_signing();
   // The oldest batch; false: empty, and the next event marks the outbox again.
   bool take(Batch& batch, SlabPool& slabs);
+  // Passes the few events that are new in the only waiting batch to `send`. True: they were sent, the batch
+  // stays
+  // open, and the next event marks the outbox again.
+  [[nodiscard]] bool preview(const std::function<bool(Bytes events, Seq first)>& send);
+  [[nodiscard]] bool has_previews() const { return previewed_events_ > 0; }
   // Nothing is accepted any more.
   void close();
   // Drops what waits; how many events that were. Waits for a thread that is signing.
@@ -164,6 +170,9 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   std::shared_ptr<OutboxHub> hub_;
   const TopicTag topic_;
   const Signer signer_;
+  // The previewed part of the oldest batch. Only the loop thread uses it.
+  std::size_t previewed_bytes_ = 0;
+  std::uint16_t previewed_events_ = 0;
   std::atomic<bool> divisible_{false};
   std::atomic<std::uint64_t> paced_upto_{0}, group_end_{0};
   std::mutex mutex_;

@@ -30,6 +30,7 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
 
 Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
                                     std::optional<EventFilter> filter) {
+  pump_.sign_previewed(now);
   const std::string& pattern = subscription->pattern();
   if (subscriptions_.feeds().size() >= common_.subscriptions_max)
     return Error{Errc::too_large, "this peer has reached its limit of " +

@@ -82,7 +82,9 @@ class LocalTopics {
   bool on_direct(Time now, const DirectMessage& message) {
     if (message.service == wire::Service::cursors) return cursors_.on_message(now, message);
     if (message.service == wire::Service::pacing) return pacer_.on_message(now, message);
-    return message.service == wire::Service::last_values && last_values_.on_message(message);
+    if (message.service != wire::Service::last_values) return false;
+    pump_.sign_previewed(now);
+    return last_values_.on_message(message);
   }
 
   // --- Steps of a loop iteration, in order
@@ -90,6 +92,7 @@ class LocalTopics {
   bool process_pending(Time now);
   // See PublishPump::pump.
   bool publish(Time now) { return pump_.pump(now); }
+  [[nodiscard]] Time next_deadline() const { return pump_.next_deadline(); }
   // Wakes the subscriptions that have received items.
   void wake() { dispatcher_.wake(); }
 

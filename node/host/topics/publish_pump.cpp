@@ -20,6 +20,7 @@ namespace {
 // hashes at once.
 constexpr std::size_t pump_batches_max = 32;
 constexpr std::size_t pump_bytes_max = std::size_t{768} << 10;
+constexpr Duration previews_signed_within = std::chrono::milliseconds{10};
 
 }  // namespace
 
@@ -30,6 +31,10 @@ bool PublishPump::pump(Time now) {
       drops_.add(DropReason::undeliverable, handle ? handle->name : "", common_.id, 1);
   }
   common_.outboxes->take_marked(active_outboxes_);
+  // New events go first, unless they have done so for a whole period.
+  if (sign_at_ <= (active_outboxes_.empty() ? now : now - previews_signed_within) ||
+      common_.outboxes->closed())
+    sign_previewed(now);
   if (active_outboxes_.empty()) return false;
   // Round robin: an outbox that still has events goes behind the ones that got no turn.
   Budget budget{pump_batches_max, pump_bytes_max};
@@ -42,7 +47,7 @@ bool PublishPump::pump(Time now) {
     const bool has_room = core_.has_room(tag) || (outbox->holds_little() && core_.has_room(tag, true));
     if ((!has_room || (paced && !pacer_.has_room(tag))) && handles_.find(tag)) continue;
     outbox->set_divisible(core_.divides(tag));
-    if (take_batches(*outbox, budget)) outbox.reset();
+    if (preview(now, outbox) || take_batches(*outbox, budget)) outbox.reset();
     publish_batches(now, tag, paced);
   }
   std::rotate(active_outboxes_.begin(), active_outboxes_.begin() + static_cast<std::ptrdiff_t>(visited),
@@ -50,6 +55,31 @@ bool PublishPump::pump(Time now) {
   std::erase(active_outboxes_, nullptr);
   common_.outboxes->refill(common_.home->slabs());
   return budget.spent();
+}
+
+// A receiver's rate limit would count a previewed event twice. Such an event also keeps its room in the
+// outbox.
+bool PublishPump::preview(Time now, const std::shared_ptr<Outbox>& outbox) {
+  const TopicHandle* handle = handles_.find(outbox->topic());
+  if (!handle || handle->contract().reliability != Reliability::unreliable || common_.pace ||
+      common_.outboxes->much_waits() || !outbox->preview([&](Bytes events, Seq first) {
+        return core_.preview(now, handle->tag, events, first);
+      }))
+    return false;
+  previewed_.insert(outbox);
+  sign_at_ = std::min(sign_at_, now + previews_signed_within);
+  return true;
+}
+
+void PublishPump::sign_previewed(Time now) {
+  sign_at_ = never;
+  for (const auto& outbox : std::exchange(previewed_, {})) {
+    // Only the oldest batch can have had previews.
+    Outbox::Batch batch;
+    if (!outbox->has_previews() || !outbox->take(batch, common_.home->slabs())) continue;
+    batches_.push_back(std::move(batch));
+    publish_batches(now, outbox->topic(), false);
+  }
 }
 
 bool PublishPump::take_batches(Outbox& outbox, Budget& budget) {

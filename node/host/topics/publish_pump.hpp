@@ -10,6 +10,7 @@
 #include "overlay/request/pacer.hpp"
 
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -23,6 +24,10 @@ class PublishPump {
 
   // Publishes a bounded number of batches from the outboxes. Returns true if it stopped at that bound.
   bool pump(Time now);
+
+  // Publishes the events that have only been previewed, because last values are read from signed batches.
+  void sign_previewed(Time now);
+  [[nodiscard]] Time next_deadline() const { return sign_at_; }
 
   void on_acknowledged(const TakenNotice& notice);
   void on_ordered(const OrderedNotice& notice);
@@ -39,6 +44,7 @@ class PublishPump {
     [[nodiscard]] bool spent() const { return batches == 0 || bytes == 0; }
   };
 
+  [[nodiscard]] bool preview(Time now, const std::shared_ptr<Outbox>& outbox);
   // Returns true if the outbox is empty afterwards.
   bool take_batches(Outbox& outbox, Budget& budget);
   void publish_batches(Time now, TopicTag tag, bool paced);
@@ -52,6 +58,8 @@ class PublishPump {
   const HandleTable& handles_;
   Pacer& pacer_;
   std::vector<std::shared_ptr<Outbox>> active_outboxes_;  // may contain events
+  std::set<std::shared_ptr<Outbox>> previewed_;
+  Time sign_at_ = never;
   std::vector<std::pair<TopicTag, Seq>> retries_;
   // Scratch buffers, empty outside pump().
   std::vector<Outbox::Batch> batches_;

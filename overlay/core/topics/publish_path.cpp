@@ -6,6 +6,7 @@
 #include "overlay/interest/values.hpp"
 #include "overlay/multicast/selective/picking.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/preview.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -13,6 +14,27 @@
 
 namespace boato {
 namespace {
+
+constexpr std::size_t preview_receivers_max = 8;
+
+// Every receiver gets every event from the publisher, and no guarantee depends on forwarding it.
+bool allows_previews(const PeerContext& peer, const TopicState& topic) {
+  if (topic.contract().reliability != Reliability::unreliable || topic.contract().order > Order::fifo ||
+      !topic.role.joined() || !topic.roster().ready() || topic.uses.delivers() || peer.self.is_leaf())
+    return false;
+  const Roster& roster = topic.members();
+  return !roster.receivers().empty() && roster.receivers().size() <= preview_receivers_max &&
+         roster.filtered() == 0 && roster.census().leaves == 0 && !topic.multicast.selective() &&
+         !(peer.access.has_authority() && peer.domains.has(topic.name));
+}
+
+// An event then crosses the link twice. That pays only where a signature is a notable part of the delay.
+bool takes_previews(const LinkInfo& link) {
+  const bool is_near =
+      !link.other_host || (link.rtt > Duration{0} && link.rtt < std::chrono::milliseconds{1});
+  return (link.flags & wire::flag_previews) != 0 && is_near && link.relays == 0 && !link.other_site &&
+         !link.congested && !link.lagging && link.backlog == 0 && link.transfer.sent.empty();
+}
 
 // The attributes of a member that anycast uses.
 struct AnycastAttributes {
@@ -90,6 +112,36 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
     delivery_.on_batch(now, topic, *arrived);
   else
     topic.multicast.feeder().on_batch(now, arrived->stream, fx);
+  return true;
+}
+
+bool PublishPath::preview(TopicTag tag, Bytes events, Seq first) {
+  const TopicState* topic = topics_.find(tag);
+  if (!topic || !allows_previews(peer_, *topic)) return false;
+  std::array<LinkId, preview_receivers_max> links;
+  std::size_t receivers = 0;
+  for (const RingMember& member : topic->members().receivers()) {
+    const LinkInfo* link = peer_.links.find(member.record->id);
+    if (!link || !takes_previews(*link) || (member.record->flags & wire::flag_parent) != 0) return false;
+    links[receivers++] = link->id;
+  }
+  wire::BatchView header;
+  wire::EventCursor cursor{events};
+  for (wire::EventView event; cursor.next(event); ++header.count)
+    if ((event.flags & wire::event_for_some) != 0) return false;
+  header.kind = wire::BatchKind::flat;
+  header.publisher = peer_.self.id;
+  header.incarnation = peer_.self.incarnation;
+  header.first = first;
+  header.signature.fill(wire::preview_signature_byte);
+
+  const auto size = static_cast<std::uint32_t>(wire::batch_header_bytes + events.size());
+  const SlabRef slab = peer_.slabs.take(size);
+  ByteWriter out{{slab.data(), size}};
+  wire::write_header(header, out);
+  out.bytes(events);
+  peer_.fx.send(std::span{links}.first(receivers), Flow::unreliable,
+                wire::Cast{tag, 1, 1, {}, wire::cast_no_duty, 0, 0}, slab.slice(0, size));
   return true;
 }
 

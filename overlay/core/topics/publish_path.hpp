@@ -29,6 +29,7 @@ class PublishPath {
   bool send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally = true);
 
   // PeerCore documents these functions.
+  [[nodiscard]] bool preview(TopicTag tag, Bytes events, Seq first);
   [[nodiscard]] bool has_room(TopicTag tag, bool for_little) const;
   [[nodiscard]] bool divides(TopicTag tag) const;
   [[nodiscard]] std::uint64_t unacknowledged_events(TopicTag tag) const;

@@ -7,6 +7,7 @@
 #include "overlay/multicast/tree/forwarding_only.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
 #include "overlay/wire/placeholder.hpp"
+#include "overlay/wire/preview.hpp"
 
 #include <algorithm>
 
@@ -25,9 +26,15 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::Cast& c
     drop_at_hop_limit(context_, from, fx);
     return nullptr;
   }
-  const Outcome outcome = intake_.receive(now, from, bytes, static_cast<std::uint8_t>(cast.hops + 1), fx);
+  const auto header = wire::parse_header(bytes.bytes());
+  const bool is_preview = header && wire::is_preview(*header);
+  if (is_preview && context_.reliable) {  // The publisher still has another contract.
+    intake_.forget_last_received();
+    return nullptr;
+  }
+  const Outcome outcome = receive(now, from, bytes, static_cast<std::uint8_t>(cast.hops + 1), fx);
   if (outcome == Outcome::invalid) return nullptr;
-  if (!context_.has_sponsor()) forward_interval(now, from, cast, outcome, flood, fx);
+  if (!is_preview && !context_.has_sponsor()) forward_interval(now, from, cast, outcome, flood, fx);
   // A batch that its publisher's link attests is delivered even if a bad signature stopped the forwarding.
   return outcome == Outcome::fresh ? &intake_.current() : nullptr;
 }
@@ -56,7 +63,7 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::CastTo&
       at != recipients_.end() && at->name == own_name) {
     const Recipient self = *at;
     recipients_.erase(at);
-    outcome = intake_.receive(now, from, bytes, hops, fx, &self);
+    outcome = receive(now, from, bytes, hops, fx, &self);
   } else if (intake_.validate(from, bytes, hops, fx)) {
     // This member is not listed, and only carries the batch toward its recipients.
     outcome = Outcome::dropped;
@@ -90,6 +97,39 @@ void CastRelay::forward_sequenced(Time now, StreamTag tag, SeqRange events, Effe
     return true;
   });
   for (const CacheId id : invalid) context_.cache.drop(id);
+}
+
+// A signed batch takes the place of its previews in the cache, and does not count as their duplicate.
+CastRelay::Outcome CastRelay::receive(Time now, const LinkInfo& from, const EventRef& bytes,
+                                      std::uint8_t hops, Effects& fx, const Recipient* listed) {
+  if (context_.reliable) return intake_.receive(now, from, bytes, hops, fx, listed);
+  const auto batch = wire::parse_header(bytes.bytes());
+  const auto stream = batch && !wire::is_preview(*batch)
+                          ? context_.streams.find(StreamKey{batch->publisher, batch->incarnation})
+                          : std::nullopt;
+  std::vector<CacheId> previews;
+  if (stream)
+    context_.cache.each(context_.slot, *stream, {batch->first, batch->last()},
+                        [&](const CachedBatch& cached) {
+                          if (wire::is_preview(wire::view_of(cached.bytes.bytes())))
+                            previews.push_back(cached.id);
+                          return true;
+                        });
+  Outcome outcome = Outcome::duplicate;
+  if (previews.empty() || listed ||
+      !context_.streams[*stream].accounted(SeqRange{batch->first, batch->last()}))
+    outcome = intake_.receive(now, from, bytes, hops, fx, listed);
+  else if (!intake_.validate(from, bytes, hops, fx))
+    outcome = Outcome::invalid;
+  if (previews.empty() || outcome == Outcome::invalid || outcome == Outcome::dropped) return outcome;
+
+  for (; !previews.empty(); previews.pop_back()) context_.cache.drop(previews.back());
+  // The received bytes would keep the memory of the previews alive.
+  const auto [slab, begin] = signed_copies_.take(bytes.size());
+  std::ranges::copy(bytes.bytes(), slab.data() + begin);
+  context_.cache.put(now, {context_.slot, *stream, Trust::attested, hops, from.id}, *batch,
+                     slab.slice(begin, static_cast<std::uint32_t>(bytes.size())), fx);
+  return outcome;
 }
 
 void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,

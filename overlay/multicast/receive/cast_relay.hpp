@@ -3,6 +3,7 @@
 // forwards it: a CAST to the members in its ring interval, and a CAST_TO to its other listed recipients.
 #pragma once
 
+#include "overlay/base/slab_rest.hpp"
 #include "overlay/multicast/base/batch_signatures.hpp"
 #include "overlay/multicast/base/participation.hpp"
 #include "overlay/multicast/receive/batch_intake.hpp"
@@ -45,6 +46,8 @@ class CastRelay {
   void acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes, bool has_duty,
                    Effects& fx);
   [[nodiscard]] bool must_decline(const LinkInfo& from, const EventRef& bytes) const;
+  [[nodiscard]] Outcome receive(Time now, const LinkInfo& from, const EventRef& bytes, std::uint8_t hops,
+                                Effects& fx, const Recipient* listed = nullptr);
   void forward_interval(Time now, const LinkInfo& from, const wire::Cast& cast, Outcome outcome, bool flood,
                         Effects& fx);
   [[nodiscard]] bool has_recipient(const AcceptedIntervals::Pieces& intervals, const Duty& duty) const;
@@ -58,6 +61,7 @@ class CastRelay {
   Courier& courier_;
   BatchIntake& intake_;
   AcceptedIntervals accepted_;
+  SlabRest signed_copies_{context_.slabs, 4096};
   std::vector<Recipient> recipients_;  // Scratch space for one CAST_TO.
 };
 

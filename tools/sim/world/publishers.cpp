@@ -5,6 +5,7 @@
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/preview.hpp"
 
 #include <algorithm>
 #include <array>
@@ -80,6 +81,11 @@ Publishers::Outcome Publishers::publish(std::uint32_t index, std::uint16_t event
   wire::BatchBuilder batch{cluster_.peers.slabs().take(capacity)};
   const Addressing addressing = fill_batch(index, events, batch);
   const Seq first{publisher.next_seq};
+  // A host previews a whole batch, its first events, or nothing.
+  if (const Bytes all = batch.events(); topic.contract.reliability == Reliability::unreliable &&
+                                        all.size() <= wire::preview_bytes_max && first.raw() % 3 != 0)
+    peer.core().preview(peer.now(), topic.tag, first.raw() % 3 == 1 ? all : all.first(wire::event_bytes(all)),
+                        first);
   if (!peer.core().publish(peer.now(), topic.tag, batch, first)) {
     ++rejected_batches_;
     return Outcome::rejected;
