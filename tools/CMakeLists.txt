@@ -230,6 +230,12 @@ if(benchmark_FOUND)
     LINK benchmark::benchmark benchmark::benchmark_main PkgConfig::sodium)
 endif()
 
+# bench-trace: the library that tools/bench/trace preloads.
+add_library(bench-trace MODULE bench/trace_calls.cpp)
+target_compile_features(bench-trace PRIVATE cxx_std_20)
+target_link_libraries(bench-trace PRIVATE boato_warnings ${CMAKE_DL_LIBS})
+set_target_properties(bench-trace PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/bin CXX_VISIBILITY_PRESET default)
+
 # bench-peers: the same work on other systems, as far as their libraries are installed.
 pkg_check_modules(bench_zmq IMPORTED_TARGET libzmq)
 pkg_check_modules(bench_nats IMPORTED_TARGET libnats)

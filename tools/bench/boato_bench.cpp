@@ -20,18 +20,20 @@ constexpr const char* usage =
     "boato-bench: throughput and latency between processes on this machine\n\n"
     "  boato-bench pub [options]       one publisher to one subscriber, at the maximum rate\n"
     "  boato-bench on-loop [options]   the same with the handler on the loop thread\n"
+    "  boato-bench unreliable [options]  latency in an unreliable topic\n"
     "  boato-bench fanout [options]    one publisher to 8 subscribers\n"
     "  boato-bench latency [options]   latency at 10,000 events/s\n"
     "  boato-bench relay [options]     pub over a direct link and through a relay, five times; the median "
     "ratio\n"
     "  boato-bench receipt [options]   receipts of three disk replicas in $TMPDIR, one at a time\n"
     "  boato-bench table               pub and fanout at 16 B to 64 KiB, and latency\n\n"
-    "  --payload BYTES   --subscribers N   --topics N   --seconds S   --rate EVENTS_PER_S   --json\n\n"
+    "  --payload BYTES   --subscribers N   --topics N   --seconds S   --rate EVENTS_PER_S  --spin  --json\n\n"
     "  boato-bench pub --payload 1024 --json\n"
     "  boato-bench fanout --subscribers 4 --seconds 5\n";
 
 // `relayed`: publisher and subscribers accept no connections, and join through a third peer.
-bench::System boato_system(bool relayed = false, bool on_loop = false) {
+bench::System boato_system(bool relayed = false, bool on_loop = false,
+                           const std::optional<boato::Contract>& contract = {}) {
   boato::Options common;
   if (relayed) common.listen.clear();
   bench::System system;
@@ -53,9 +55,9 @@ bench::System boato_system(bool relayed = false, bool on_loop = false) {
     });
     while (sub && !done) std::this_thread::sleep_for(std::chrono::milliseconds{5});
   };
-  system.publish = [common, relayed](bench::Sending& sending,
-                                     const std::function<void(std::string)>& announce,
-                                     const std::function<bool()>& all_ready) {
+  system.publish = [common, relayed, contract](bench::Sending& sending,
+                                               const std::function<void(std::string)>& announce,
+                                               const std::function<bool()>& all_ready) {
     std::optional<boato::Peer> relay;
     boato::Options own = common;
     if (relayed) {
@@ -70,7 +72,7 @@ bench::System boato_system(bool relayed = false, bool on_loop = false) {
     }
     std::vector<boato::Topic> topics;
     while (topics.size() < sending.work.topics) {
-      auto topic = peer->topic(bench::topic_name(topics.size()));
+      auto topic = peer->topic(bench::topic_name(topics.size()), contract);
       if (!topic) return false;
       topics.push_back(std::move(*topic));
     }
@@ -90,8 +92,8 @@ bench::System boato_system(bool relayed = false, bool on_loop = false) {
   return system;
 }
 
-int run(const bench::Work& work, bool json, bool on_loop = false) {
-  const bench::Outcome outcome = bench::run(boato_system(false, on_loop), work);
+int run(const bench::Work& work, bool json, const bench::System& system = boato_system()) {
+  const bench::Outcome outcome = bench::run(system, work);
   bench::print(outcome, json);
   return outcome.complete ? 0 : 7;
 }
@@ -122,11 +124,14 @@ int main(int argc, char** argv) {
   bench::Arguments arguments;
   if (command == "fanout") arguments.work.subscribers = 8;
   if (command == "relay") arguments.work.payload = 1024;
-  if (command == "latency") arguments.work.rate = 10000;
+  if (command == "latency" || command == "unreliable") arguments.work.rate = 10000;
   if (command.empty() || !bench::parse(argc, argv, 2, arguments)) return std::fputs(usage, stderr), 2;
   if (command == "pub" || command == "fanout" || command == "latency")
     return run(arguments.work, arguments.json);
-  if (command == "on-loop") return run(arguments.work, arguments.json, true);
+  if (command == "on-loop") return run(arguments.work, arguments.json, boato_system(false, true));
+  if (command == "unreliable")
+    return run(arguments.work, arguments.json,
+               boato_system(false, false, boato::Contract{.reliability = boato::Reliability::unreliable}));
   if (command == "receipt") return bench::compare_disk_receipts(arguments.work, arguments.json);
   if (command == "relay") return compare_relayed(arguments.work, arguments.json);
   if (command == "table") {

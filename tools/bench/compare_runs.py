@@ -63,6 +63,15 @@ def processes() -> Iterator[Processes]:
             group.wait(group.running[0])
 
 
+def make_certificates(folder: str) -> None:
+    request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
+    for words in (["-subj", "/CN=bench", "-keyout", "ca.key", "-out", "ca.pem"],
+                  ["-subj", "/CN=localhost", "-keyout", "key.pem", "-out", "cert.pem", "-CA", "ca.pem", "-CAkey",
+                   "ca.key", "-addext", "subjectAltName=DNS:localhost", "-addext", "basicConstraints=CA:FALSE"]):
+        subprocess.run(request + words, cwd=folder, check=True, capture_output=True)
+    os.environ["BENCH_TLS"] = folder
+
+
 def line_of(stream: IO[bytes] | None) -> str:
     return stream.readline().decode() if stream else ""
 

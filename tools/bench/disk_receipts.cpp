@@ -3,6 +3,8 @@
 
 #include <boato/boato.hpp>
 
+#include "tools/bench/trace_marks.hpp"
+
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -23,7 +25,9 @@ std::optional<double> median_us(double seconds, const std::function<bool()>& ste
   std::vector<std::uint64_t> times;
   const std::uint64_t end = now_ns() + static_cast<std::uint64_t>(seconds * 1e9);
   for (std::uint64_t begin = now_ns(); times.empty() || begin < end; begin = now_ns()) {
+    trace_start(times.size());
     if (!step()) return std::nullopt;
+    trace_end(times.size());
     times.push_back(now_ns() - begin);
   }
   std::ranges::sort(times);

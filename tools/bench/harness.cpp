@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/bench/harness.hpp"
 
+#include "tools/bench/trace_marks.hpp"
+
 #include <poll.h>
 #include <signal.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -73,6 +76,7 @@ bool Sink::take(std::span<const std::byte> payload) {
     closed_ = true;
   } else {
     if (count_++ == 0) first_ns_ = now;
+    if (latency_) trace_end(field[1]);
     if (latency_)
       waits_ns_.push_back(static_cast<std::uint32_t>(std::min<std::uint64_t>(now - field[0], 0xffffffff)));
   }
@@ -102,6 +106,7 @@ bool Sending::run(const std::function<bool(std::span<const std::byte>)>& send) {
     const std::uint64_t field[2] = {a, b};
     std::memcpy(payload.data(), field, sizeof field);
   };
+  prctl(PR_SET_TIMERSLACK, 1);
   const std::uint64_t begin = now_ns();
   const auto end = begin + static_cast<std::uint64_t>(work.seconds * 1e9);
   for (;;) {
@@ -110,8 +115,9 @@ bool Sending::run(const std::function<bool(std::span<const std::byte>)>& send) {
       const auto due = begin + static_cast<std::uint64_t>(static_cast<double>(sent) * 1e9 / work.rate);
       if (due >= end) break;
       while ((now = now_ns()) < due)
-        if (due - now > 100000) std::this_thread::sleep_for(std::chrono::nanoseconds{due - now - 60000});
-    } else if (sent % 64 == 0 && now_ns() >= end) {
+        if (!work.spins) std::this_thread::sleep_for(std::chrono::nanoseconds{due - now});
+      trace_start(sent);
+    } else if ((now = now_ns()) >= end) {
       break;
     }
     stamp(now, sent);
@@ -207,8 +213,8 @@ void print(const Outcome& o, bool json) {
 bool parse(int argc, char** argv, int from, Arguments& out) {
   for (int i = from; i < argc; ++i) {
     const std::string flag = argv[i];
-    if (flag == "--json") {
-      out.json = true;
+    if (flag == "--json" || flag == "--spin") {
+      (flag == "--json" ? out.json : out.work.spins) = true;
       continue;
     }
     char* end = nullptr;
@@ -225,13 +231,13 @@ bool parse(int argc, char** argv, int from, Arguments& out) {
     } else if (flag == "--rate" && number) {
       out.work.rate = value;
     } else {
-      std::fprintf(
-          stderr,
-          "bench: %s: invalid option or value\n"
-          "  --payload BYTES (16 or more, default 64)   --subscribers N (1 to 64, default 1)\n"
-          "  --topics N (1 to 10000, default 1)\n"
-          "  --seconds S (default 3)   --rate EVENTS_PER_S (default 0: as fast as possible)   --json\n",
-          flag.c_str());
+      std::fprintf(stderr,
+                   "bench: %s: invalid option or value\n"
+                   "  --payload BYTES (16 or more, default 64)   --subscribers N (1 to 64, default 1)\n"
+                   "  --topics N (1 to 10000, default 1)\n"
+                   "  --seconds S (default 3)   --rate EVENTS_PER_S (default 0: as fast as possible)  --spin "
+                   " --json\n",
+                   flag.c_str());
       return false;
     }
     ++i;

@@ -20,6 +20,7 @@ struct Work {
   unsigned topics = 1;  // the publisher uses them in turn
   double seconds = 3;   // of publishing
   double rate = 0;      // events per second; 0 = as fast as the system takes them
+  bool spins = false;   // The publisher keeps its core between two events.
 };
 
 struct Outcome {
