@@ -3,6 +3,7 @@
 
 #include "node/host/base/clock.hpp"
 #include "overlay/peer_core.hpp"
+#include "overlay/roster/roster.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/target.hpp"
@@ -62,7 +63,12 @@ bool PublishPump::pump(Time now) {
 bool PublishPump::preview(Time now, const std::shared_ptr<Outbox>& outbox) {
   const TopicHandle* handle = handles_.find(outbox->topic());
   if (!handle || handle->contract().reliability != Reliability::unreliable || common_.pace ||
-      common_.outboxes->much_waits() || !outbox->preview([&](Bytes events, Seq first) {
+      common_.outboxes->much_waits())
+    return false;
+  // A local subscriber would have to wait for the batch.
+  const Roster* roster = core_.roster(handle->tag);
+  const MemberRecord* own = roster ? roster->find(common_.id) : nullptr;
+  if (!own || own->subscribes() || !outbox->preview([&](Bytes events, Seq first) {
         return core_.preview(now, handle->tag, events, first);
       }))
     return false;

@@ -20,11 +20,11 @@ constexpr std::size_t preview_receivers_max = 8;
 // Every receiver gets every event from the publisher, and no guarantee depends on forwarding it.
 bool allows_previews(const PeerContext& peer, const TopicState& topic) {
   if (topic.contract().reliability != Reliability::unreliable || topic.contract().order > Order::fifo ||
-      !topic.role.joined() || !topic.roster().ready() || topic.uses.delivers() || peer.self.is_leaf())
+      !topic.role.joined() || !topic.roster().ready() || peer.self.is_leaf())
     return false;
   const Roster& roster = topic.members();
-  return !roster.receivers().empty() && roster.receivers().size() <= preview_receivers_max &&
-         roster.filtered() == 0 && roster.census().leaves == 0 && !topic.multicast.selective() &&
+  return roster.receivers().size() <= preview_receivers_max && roster.filtered() == 0 &&
+         roster.census().leaves == 0 && !topic.multicast.selective() &&
          !(peer.access.has_authority() && peer.domains.has(topic.name));
 }
 
@@ -121,10 +121,12 @@ bool PublishPath::preview(TopicTag tag, Bytes events, Seq first) {
   std::array<LinkId, preview_receivers_max> links;
   std::size_t receivers = 0;
   for (const RingMember& member : topic->members().receivers()) {
+    if (member.record->id == peer_.self.id) continue;
     const LinkInfo* link = peer_.links.find(member.record->id);
     if (!link || !takes_previews(*link) || (member.record->flags & wire::flag_parent) != 0) return false;
     links[receivers++] = link->id;
   }
+  if (receivers == 0) return false;
   wire::BatchView header;
   wire::EventCursor cursor{events};
   for (wire::EventView event; cursor.next(event); ++header.count)
