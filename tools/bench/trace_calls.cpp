@@ -36,7 +36,7 @@ thread_local pid_t traced_thread = 0;
 void map_trace() {
   const char* text = std::getenv("BENCH_TRACE");
   if (text == nullptr) return;
-  const int fd = std::atoi(text);
+  const auto fd = static_cast<int>(std::strtol(text, nullptr, 10));
   const auto size = static_cast<std::size_t>(::lseek(fd, 0, SEEK_END));
   void* memory = ::mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_POPULATE, fd, 0);
   if (memory == MAP_FAILED) return;
