@@ -199,8 +199,10 @@ void Store::write_loop() {
     if (lost) log_->fence("data read from the store is corrupt", true);
     log_->quarantine(faults, reviews);
     for (const Persist& batch : group) note_slots(batch);
-    if (!group.empty() && commit(group, answers))
+    if (!group.empty() && commit(group, answers)) {
       for (Persisted& answer : answers) on_answer_(std::move(answer));
+      for (const Persist& batch : group) forget_slots(batch);
+    }
     log_->settle();
     do_chores(stop);
     tell_changes();
@@ -255,6 +257,12 @@ bool Store::commit(const std::vector<Persist>& group, std::vector<Persisted>& an
 void Store::note_slots(const Persist& batch) {
   for (const PersistOp& op : batch.ops)
     if (const auto* open = std::get_if<OpenLog>(&op)) slots_.insert(open->log);
+}
+
+// One slot stays, so that a failure is still reported.
+void Store::forget_slots(const Persist& batch) {
+  for (const PersistOp& op : batch.ops)
+    if (const auto* drop = std::get_if<DropLog>(&op); drop && slots_.size() > 1) slots_.erase(drop->log);
 }
 
 void Store::tell_failed() {

@@ -82,6 +82,7 @@ class Store {
   std::vector<Persist> gather();
   bool commit(const std::vector<Persist>& group, std::vector<Persisted>& answers);
   void note_slots(const Persist& batch);
+  void forget_slots(const Persist& batch);
   void tell_failed();
   void tell_changes();
 

@@ -143,6 +143,10 @@ constexpr Key keys[]{
     key(
         "limits.streams_max", [](Settings& s) -> auto& { return s.core.streams.streams_max; }),
     key(
+        "node.removals_for", [](Settings& s) -> auto& { return s.core.directory.tombstone_life; }),
+    key(
+        "node.removals_kept", [](Settings& s) -> auto& { return s.core.directory.old_removals_max; }),
+    key(
         "node.repair_wait_max", [](Settings& s) -> auto& { return s.core.multicast.repair_wait_max; }),
     key(
         "replicas.replace_after",
