@@ -184,6 +184,7 @@ set(store_sources
   store/check.cpp
   store/checksum.cpp
   store/damage_keeper.cpp
+  store/ended_table.cpp
   store/file_shrinker.cpp
   store/log_positions.cpp
   store/log_reader.cpp

@@ -158,6 +158,7 @@ target_sources(boato PRIVATE
   past/start_resolver.cpp
   past/spans.cpp
   past/start_answers.cpp
+  past/stream_lister.cpp
   past/teller.cpp
   past/trimmer.cpp
   sequencer/committer.cpp
@@ -254,6 +255,12 @@ target_sources(boato PRIVATE
   core/dispatch/history_router.cpp
   core/dispatch/joined_history.cpp
   core/dispatch/topic_timers.cpp
+  core/ended/ended_context.cpp
+  core/ended/ended_streams.cpp
+  core/ended/list_follower.cpp
+  core/ended/list_writer.cpp
+  core/ended/stream_loader.cpp
+  core/ended/waiting_requests.cpp
   core/fleet/copy_cleaner.cpp
   core/fleet/fleet.cpp
   core/fleet/name_decider.cpp

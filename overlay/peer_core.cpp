@@ -165,6 +165,11 @@ void PeerCore::on_store_replaced(Time now, Incarnation store) {
 
 void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer) {
   const Step core = step(now);
+  if (wish.ended) {
+    if (TopicState* topic = core->topics.edit(wish.topic); topic && topic->replica())
+      core->router.on_list_read(now, *topic, wish, answer);
+    return core->finish_step(now);
+  }
   if (wish.reader == OutboxLog::reader && wish.to == LinkId{}) {
     core->outbox.on_read(now, wish, answer);
     return core->finish_step(now);

@@ -267,10 +267,15 @@ if(BOATO_BUILD_TESTS)
     add_test(NAME cli.many_publishers COMMAND test_many_publishers)
     set_tests_properties(cli.many_publishers PROPERTIES LABELS "cli;slow" TIMEOUT 1800)
   endif()
+  boato_test(ended
+    core/ended_test.cpp
+    LINK boato_host boato_store PkgConfig::uv
+  )
   boato_test(store
     store/check_test.cpp
     store/damage_test.cpp
     store/each_call_test.cpp
+    store/ended_test.cpp
     store/fault_disk.cpp
     store/fault_vfs.cpp
     store/full_disk_test.cpp
@@ -445,6 +450,12 @@ if(BOATO_BUILD_TESTS)
   add_executable(boato-bench-guests core/guests_bench.cpp)
   target_include_directories(boato-bench-guests PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato-bench-guests PRIVATE boato boato_warnings boato_msgpack GTest::gmock)
+  if(TARGET boato_host)
+    add_executable(boato-bench-publishers EXCLUDE_FROM_ALL core/publishers_bench.cpp)
+    target_include_directories(boato-bench-publishers PRIVATE ${PROJECT_SOURCE_DIR})
+    target_link_libraries(boato-bench-publishers PRIVATE
+      boato_host boato_store boato boato_warnings boato_msgpack PkgConfig::uv GTest::gmock)
+  endif()
 endif()
 
 # Fuzz targets, built with the preset fuzz: boato_fuzz(<name> fuzz/<name>.cpp)

@@ -4,6 +4,12 @@
 namespace boato {
 namespace {
 
+constexpr std::size_t cached_streams_max = 2048;  // x 300 B
+
+bool is_pinned(const StreamRow& stream) {
+  return stream.changed || !stream.above.empty() || !stream.faults.empty();
+}
+
 // The id after the greatest.
 template <class Map>
 RowId next_id(const Map& rows) {
@@ -41,6 +47,8 @@ std::vector<RowId> Book::topics_of(RowId log) const {
 
 void Book::remove_log(RowId id) {
   for (const RowId topic : topics_of(id)) {
+    if (is_partial_)
+      for (const RowId stream : tables_->streams_of(topic)) store.streams -= 1 - streams_.count(stream);
     auto stream = stream_ids_.lower_bound({topic, {}, {}});
     for (; stream != stream_ids_.end() && std::get<0>(stream->first) == topic;
          stream = stream_ids_.erase(stream))
@@ -77,24 +85,41 @@ TopicRow& Book::add_topic(RowId log, const TopicId& topic) {
 }
 
 StreamRow* Book::find_stream(RowId topic, const PeerId& publisher, Incarnation incarnation) {
-  return find_in(stream_ids_, std::tuple{topic, publisher, incarnation}, streams_);
+  if (StreamRow* cached = find_in(stream_ids_, std::tuple{topic, publisher, incarnation}, streams_))
+    return cached;
+  const auto id = is_partial_ ? tables_->stream_id(topic, publisher, incarnation) : std::nullopt;
+  return id ? find_stream(*id) : nullptr;
 }
 
 StreamRow* Book::find_stream(RowId id) {
   const auto at = streams_.find(id);
-  return at == streams_.end() ? nullptr : &at->second;
+  if (at != streams_.end()) return &at->second;
+  auto row = is_partial_ ? tables_->find_stream(id) : std::nullopt;
+  return row && topics_.contains(row->topic) ? &cache(std::move(*row)) : nullptr;
+}
+
+StreamRow& Book::cache(StreamRow row) {
+  const RowId id = row.id;
+  stream_ids_.emplace(std::tuple{row.topic, row.publisher, row.incarnation}, id);
+  return streams_.emplace(id, std::move(row)).first->second;
+}
+
+void Book::trim() {
+  if (streams_.size() <= pinned_ + cached_streams_max) return;
+  std::erase_if(streams_, [](const auto& stream) { return !is_pinned(stream.second); });
+  std::erase_if(stream_ids_, [&](const auto& name) { return !streams_.contains(name.second); });
+  pinned_ = streams_.size();
+  is_partial_ = true;
 }
 
 StreamRow& Book::add_stream(RowId topic, const PeerId& publisher, Incarnation incarnation) {
-  const RowId id = next_id(streams_);
-  stream_ids_.emplace(std::tuple{topic, publisher, incarnation}, id);
   ++store.streams;
   StreamRow row;
-  row.id = id;
+  row.id = ++last_stream_;
   row.topic = topic;
   row.publisher = publisher;
   row.incarnation = incarnation;
-  StreamRow& added = streams_.emplace(id, std::move(row)).first->second;
+  StreamRow& added = cache(std::move(row));
   touch(added);
   return added;
 }
@@ -108,9 +133,8 @@ void Book::remove_stream(RowId id) {
 
 std::optional<std::string> Book::load(Tables& tables) {
   *this = Book{};
+  tables_ = &tables;
   if (auto wrong = load_rows(tables)) return wrong;
-  for (auto& [id, stream] : streams_)
-    if (auto wrong = walk(tables, stream)) return wrong;
   for (const auto& [id, topic] : topics_)
     if (auto wrong = walk(tables, topic)) return wrong;
   return std::nullopt;
@@ -131,18 +155,22 @@ std::optional<std::string> Book::load_rows(Tables& tables) {
     topic_ids_.emplace(std::pair{topic.log, topic.topic}, topic.id);
     topics_.emplace(topic.id, topic);
   });
+  std::map<RowId, std::vector<Fault>> faults;
+  tables.each_fault([&](RowId id, const Fault& fault) { faults[id].push_back(fault); });
+  std::optional<std::string> wrong_index;
+  std::uint64_t streams = 0;
   tables.each_stream([&](StreamRow& stream, bool good) {
     bad += good && topics_.contains(stream.topic) ? 0 : 1;
-    stream_ids_.emplace(std::tuple{stream.topic, stream.publisher, stream.incarnation}, stream.id);
-    streams_.emplace(stream.id, std::move(stream));
+    streams += std::exchange(last_stream_, stream.id) < stream.id ? 1U : 0U;
+    if (bad == 0 && !wrong_index) wrong_index = walk(tables, stream);
+    if (const auto own = faults.extract(stream.id)) stream.faults = std::move(own.mapped());
+    cache(std::move(stream));
+    trim();
   });
   if (bad > 0) return std::to_string(bad) + " rows of logs, topics or streams are corrupt";
-  if (logs_.size() != store.logs || topics_.size() != store.topics || streams_.size() != store.streams)
+  if (logs_.size() != store.logs || topics_.size() != store.topics || streams != store.streams)
     return "rows of logs, topics or streams are missing";
-  tables.each_fault([&](RowId id, const Fault& fault) {
-    if (StreamRow* stream = find_stream(id)) stream->faults.push_back(fault);
-  });
-  return std::nullopt;
+  return wrong_index;
 }
 
 std::optional<std::string> Book::walk(Tables& tables, StreamRow& stream) {
@@ -191,10 +219,12 @@ bool Book::matches_name_indexes(Database& db) const {
     if (!log.first(view(row.name.domain), row.name.generation) || log.u64(0) != id) return false;
   for (const auto& [id, row] : topics_)
     if (!topic.first(row.log, view(row.topic)) || topic.u64(0) != id) return false;
-  for (const auto& [id, row] : streams_)
-    if (!stream.first(row.topic, view(row.publisher), row.incarnation.raw()) || stream.u64(0) != id)
-      return false;
-  return true;
+  bool matches = true;
+  tables_->each_stream([&](const StreamRow& row, bool) {
+    matches = matches && stream.first(row.topic, view(row.publisher), row.incarnation.raw()) &&
+              stream.u64(0) == row.id;
+  });
+  return matches;
 }
 
 void Book::touch(TopicRow& topic) {

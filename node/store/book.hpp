@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the writer knows without looking: the rows of the store, its logs, topics and streams. Memory: about
-// 300 B a stream; events are not in it. Loaded when the store opens; what has changed is saved with each
-// commit.
+// The rows of the store, its logs and its topics, and a cache of the rows of streams. It is loaded when the
+// store opens, and each commit saves what has changed.
 #pragma once
 
 #include "node/store/rows.hpp"
@@ -26,7 +25,7 @@ class Book {
   LogRow& add_log(const LogName& name);
   void rename_log(LogRow& log, const LogName& name);
   [[nodiscard]] std::vector<RowId> topics_of(RowId log) const;
-  // Removes the log with its topics and streams.
+  // Removes the log with its topics and streams. Call it before their rows are deleted.
   void remove_log(RowId id);
 
   [[nodiscard]] TopicRow* find_topic(RowId log, const TopicId& topic);
@@ -39,6 +38,8 @@ class Book {
   [[nodiscard]] StreamRow* find_stream(RowId id);
   StreamRow& add_stream(RowId topic, const PeerId& publisher, Incarnation incarnation);
   void remove_stream(RowId id);
+  // Empties a full cache, which ends the references to streams. Streams with holes or faults always stay.
+  void trim();
   [[nodiscard]] StreamName name_of(const StreamRow& stream) const {
     return {topics_.at(stream.topic).topic, stream.publisher, stream.incarnation};
   }
@@ -49,6 +50,7 @@ class Book {
 
   // Reads all of it. Every row must check, every row the store counted must be there, and the indexes must
   // hold what their sums say. What is not so is said in words: the database has lost something.
+  // `tables` must outlive the book.
   [[nodiscard]] std::optional<std::string> load(Tables& tables);
   // Whether the indexes of names lead to these rows. Readers find a topic or a stream through them.
   [[nodiscard]] bool matches_name_indexes(Database& db) const;
@@ -64,6 +66,12 @@ class Book {
   [[nodiscard]] std::optional<std::string> walk(Tables& tables, StreamRow& stream);
   [[nodiscard]] std::optional<std::string> walk(Tables& tables, const TopicRow& topic);
 
+  StreamRow& cache(StreamRow row);
+
+  Tables* tables_ = nullptr;
+  RowId last_stream_ = 0;
+  std::size_t pinned_ = 0;   // streams that the last trim() has left
+  bool is_partial_ = false;  // Some streams are not in the cache.
   std::vector<RowId> touched_topics_, touched_streams_;
   std::map<RowId, LogRow> logs_;
   std::map<RowId, TopicRow> topics_;

@@ -48,6 +48,9 @@ const char* sql_of(Change change) {
     case Change::drop_streams_of_topic: return "DELETE FROM streams WHERE topic = ?";
     case Change::drop_cursors_of_log: return "DELETE FROM cursors WHERE log = ?";
     case Change::drop_orders_of_log: return "DELETE FROM orders WHERE log = ?";
+    case Change::save_ended: return "INSERT OR REPLACE INTO ended VALUES(?, ?, ?, ?, ?, ?)";
+    case Change::drop_ended_of_stream: return "DELETE FROM ended WHERE stream = ?";
+    case Change::drop_ended_of_topic: return "DELETE FROM ended WHERE topic = ?";
     case Change::count: break;
   }
   return "";

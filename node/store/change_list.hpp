@@ -44,6 +44,9 @@ enum class Change : std::uint8_t {
   drop_streams_of_topic,
   drop_cursors_of_log,
   drop_orders_of_log,
+  save_ended,
+  drop_ended_of_stream,
+  drop_ended_of_topic,
   count,
 };
 

@@ -2,6 +2,7 @@
 #include "node/store/check.hpp"
 
 #include "node/store/book.hpp"
+#include "node/store/ended_table.hpp"
 #include "node/store/mark.hpp"
 #include "node/store/orders.hpp"
 #include "node/store/schema.hpp"
@@ -86,6 +87,7 @@ class Check {
   Database db_;
   PayloadReader payloads_{{folder_, vfs_}};
   bool has_wal_ = false;
+  Tables tables_;
   Book book_;
   std::vector<Finding> findings_;
 };
@@ -99,6 +101,7 @@ void Check::small_rows(Tables& tables) {
   if (has_wal_ && !std::ranges::all_of(
                       book_.logs(), [&](const auto& log) { return read_orders(db_, log.first).has_value(); }))
     say(State::wrong, "order", "the journal of a voter is corrupt", refill);
+  if (!EndedTable{db_}.verify()) say(State::wrong, "rows", "the list of ended streams is corrupt", refill);
   tables.each_fault([&](RowId, const Fault& fault) { quarantined_.insert(fault.at); });
   facts_.has_faults = !quarantined_.empty();
 }
@@ -124,7 +127,7 @@ std::uint64_t Check::log() {
 bool Check::load(const std::optional<MarkSlot>& mark) {
   std::optional<std::string> wrong;
   {
-    Tables tables{db_};
+    Tables& tables = tables_ = Tables{db_};
     db_.run("BEGIN");
     wrong = book_.load(tables);
     if (has_wal_ && !wrong && !book_.matches_name_indexes(db_))
@@ -218,13 +221,16 @@ void Check::rows() {
       is_unreadable_ |= db_.trouble() != Trouble::damaged;
       // Row by row past what cannot be read.
       next = Statement{};
+      tables_ = {};
       db_ = open_to_read(folder_, vfs_);
+      tables_ = Tables{db_};
       prepare();
       if (at == from) ++at, ++unreadable;
       continue;
     }
     if (!any) break;
     payloads_.close();
+    book_.trim();
     if (progress_) progress_(facts_.batches - before);
   }
   const std::string of =

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Of the reader: what there is, and where a replay begins.
+#include "node/store/ended_table.hpp"
 #include "node/store/log_reader.hpp"
 #include "node/store/orders.hpp"
 
@@ -146,28 +147,47 @@ LogReader::Answer<std::vector<KeptTopic>> LogReader::topics() {
   return topics;
 }
 
-std::map<RowId, std::vector<HeldStream>> LogReader::held_streams(std::optional<RowId> only_topic) {
+// Members may still advertise the streams of the newest entries, so a starting replica gets those too.
+std::map<RowId, TopicContents> LogReader::held_streams(std::optional<RowId> only_topic) {
   Tables tables{db_};
-  std::map<RowId, std::vector<HeldStream>> by_topic;
-  std::map<RowId, std::pair<RowId, std::size_t>> places;  // by stream
+  EndedTable ended{db_};
+  std::map<RowId, std::vector<SeqRange>> faults;
+  tables.each_fault([&](RowId stream, const Fault& fault) { faults[stream].push_back(fault.range); });
+  std::map<RowId, TopicContents> by_topic;
   tables.each_stream([&](const StreamRow& row, bool good) {
     if (!good || row.topic != only_topic.value_or(row.topic)) return;
-    places[row.id] = {row.topic, by_topic[row.topic].size()};
-    by_topic[row.topic].push_back({row.publisher, row.incarnation, row.floor, row.held, {}, {}});
-  });
-  for (const auto& [id, place] : places) {
-    HeldStream& stream = by_topic[place.first][place.second];
     RangeSet above;
-    tables.each_entry(id, stream.held, number_max, [&](const IndexEntry& entry) {
+    tables.each_entry(row.id, row.held, number_max, [&](const IndexEntry& entry) {
       if (entry.count > 0) static_cast<void>(above.add(entry.range()));
     });
-    stream.above.assign(above.ranges().begin(), above.ranges().end());
-  }
-  tables.each_fault([&](RowId stream, const Fault& fault) {
-    if (const auto at = places.find(stream); at != places.end())
-      by_topic[at->second.first][at->second.second].faulty.push_back(fault.range);
+    HeldStream stream{row.publisher,
+                      row.incarnation,
+                      row.floor,
+                      row.held,
+                      {above.ranges().begin(), above.ranges().end()},
+                      {}};
+    if (const auto own = faults.extract(row.id)) stream.faulty = std::move(own.mapped());
+    TopicContents& topic = by_topic[row.topic];
+    if (const auto entry = ended.newest_of(row.id)) {
+      topic.list_horizon = std::max(topic.list_horizon, row.incarnation);
+      if (entry->last == row.held && above.empty() && stream.faulty.empty() &&
+          entries_between(entry->position, ended.end(row.topic)) >= list_page_entries)
+        return;
+      stream.listed = entry->last;
+      stream.listed_at = entry->position;
+    }
+    topic.streams.push_back(std::move(stream));
   });
   return by_topic;
+}
+
+LogReader::Answer<EndedAnswer> LogReader::ended(const TopicPath& path, const EndedQuery& query) {
+  const Snapshot snapshot{*this};
+  const auto topic = topic_id(path);
+  if (!topic) return trouble(Errc::no_such);
+  EndedAnswer answer = EndedTable{db_}.read(*topic, query);
+  if (db_.trouble() != Trouble::none) return trouble();
+  return answer;
 }
 
 LogReader::Answer<std::vector<HeldStream>> LogReader::held(const TopicPath& path) {
@@ -176,7 +196,7 @@ LogReader::Answer<std::vector<HeldStream>> LogReader::held(const TopicPath& path
     const Snapshot snapshot{*this};
     const auto topic = topic_id(path);
     if (!topic) return trouble(Errc::no_such);
-    streams = std::move(held_streams(topic)[*topic]);
+    streams = std::move(held_streams(topic)[*topic].streams);
   }
   if (db_.trouble() != Trouble::none) return trouble();
   return streams;
@@ -194,8 +214,9 @@ LogReader::Answer<std::vector<TopicContents>> LogReader::contents() {
     auto streams = held_streams(std::nullopt);
     tables.each_topic([&](const TopicRow& topic, bool good) {
       if (!good || !names.contains(topic.log)) return;
-      topics.push_back(
-          {{names[topic.log], topic.topic}, std::move(streams[topic.id]), read_orders(db_, topic.log)});
+      TopicContents& contents = topics.emplace_back(std::move(streams[topic.id]));
+      contents.path = {names[topic.log], topic.topic};
+      contents.order = read_orders(db_, topic.log);
     });
   }
   if (db_.trouble() != Trouble::none) return trouble();

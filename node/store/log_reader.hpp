@@ -93,12 +93,15 @@ struct HeldStream {
   Seq floor, held;
   std::vector<SeqRange> above;   // held beyond a hole
   std::vector<SeqRange> faulty;  // of what is held
+  Seq listed{};                  // by its newest entry in the list of ended streams
+  ListPosition listed_at = 0;
 };
 
 struct TopicContents {
   TopicPath path;
   std::vector<HeldStream> streams;
   std::optional<std::vector<std::vector<std::byte>>> order;  // the voter's journal; empty: it is damaged
+  Incarnation list_horizon{};                                // `streams` omits the older listed streams.
 };
 
 struct KeptTopic {
@@ -126,6 +129,7 @@ class LogReader {
   [[nodiscard]] Answer<std::vector<HeldStream>> held(const TopicPath& topic);
   // All topics at once. It scans each table once, where held() and orders() scan them for each topic.
   [[nodiscard]] Answer<std::vector<TopicContents>> contents();
+  Answer<EndedAnswer> ended(const TopicPath& topic, const EndedQuery& query);
   // Records of the voters' log; conflict if one of them does not check or is missing.
   [[nodiscard]] Answer<std::vector<std::vector<std::byte>>> orders(const LogName& log);
 
@@ -192,7 +196,7 @@ class LogReader {
   [[nodiscard]] Errc trouble(Errc none = Errc::internal);
   [[nodiscard]] Errc lost();  // the answer conflict
   [[nodiscard]] std::optional<RowId> topic_id(const TopicPath& path);
-  [[nodiscard]] std::map<RowId, std::vector<HeldStream>> held_streams(std::optional<RowId> only_topic);
+  [[nodiscard]] std::map<RowId, TopicContents> held_streams(std::optional<RowId> only_topic);
   [[nodiscard]] const Place* place_of(RowId stream);
   // The row at a place with its bytes. `expected`: what the index says of it, if that was asked.
   Got fetch(RowId at, EventRow& row, StoredBatch& out);

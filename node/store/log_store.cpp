@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/log_store.hpp"
 
+#include "node/store/ended_table.hpp"
+
 #include <sqlite3.h>
 
 #include <algorithm>
@@ -164,6 +166,7 @@ bool LogStore::commit(std::span<const Persist> batches, std::vector<Persisted>& 
   answers.clear();
   if (!settle()) return false;
   look_at_space();
+  add_ended_table(batches);
   if (fenced_) return false;
   const bool took_events = !full_, had_reserve = reserve_.held();
   if (attempt(batches, answers)) return true;
@@ -194,6 +197,7 @@ bool LogStore::roll_back() {
 
 bool LogStore::begin() {
   if (logged_.begin()) load();
+  book_.trim();
   return db_.trouble() == Trouble::none;
 }
 
@@ -216,6 +220,7 @@ void LogStore::load() {
   next_expiry_ = 0;
   risen_.clear();
   orders_.forget();
+  has_ended_table_ = EndedTable{db_}.exists();
   has_dropped_logs_ = true;
   // Logs that were made in it are not there.
   std::erase_if(slots_, [this](const auto& slot) { return !book_.has_log(slot.second); });
@@ -466,8 +471,7 @@ std::optional<Refusal> LogStore::apply(const HoldFrom& op) {
   if (!op.needed) return std::nullopt;
   hold.emplace();
   for (const StreamSpan& span : op.passed)
-    if (const StreamRow* stream = book_.find_stream(topic->id, span.publisher, span.incarnation))
-      hold->emplace(stream->id, span.upto);
+    hold->emplace(std::pair{span.publisher, span.incarnation}, span.upto);
   return std::nullopt;
 }
 
@@ -508,7 +512,10 @@ void LogStore::erase_dropped_logs() {
 }
 
 void LogStore::erase_log(RowId id) {
-  for (const RowId topic : book_.topics_of(id)) {
+  const std::vector<RowId> topics = book_.topics_of(id);
+  book_.remove_log(id);
+  for (const RowId topic : topics) {
+    if (has_ended_table_) changes_.add(Change::drop_ended_of_topic, topic);
     for (const auto& [at, size] : tables_.sizes(topic)) on_freed(at, size);
     for (const Change change :
          {Change::drop_events_of_topic, Change::drop_last_values_of_topic, Change::drop_faults_of_topic,
@@ -518,7 +525,6 @@ void LogStore::erase_log(RowId id) {
     packer_.forget(topic);
   }
   changes_.add(Change::drop_log, id);
-  book_.remove_log(id);
   std::erase_if(risen_, [&](const auto& floor) { return book_.find_stream(floor.first) == nullptr; });
   shrinker_.on_log_deleted();
 }
@@ -531,9 +537,33 @@ std::optional<Refusal> LogStore::apply(const ForgetStream& op) {
   const RowId id = stream->id;
   if (tables_.has_events(id)) return std::nullopt;
   changes_.add(Change::drop_stream, id);
-  if (const auto hold = holds_.find(topic->id); hold != holds_.end() && hold->second) hold->second->erase(id);
+  if (has_ended_table_) changes_.add(Change::drop_ended_of_stream, id);
   risen_.erase(id);
   book_.remove_stream(id);
+  return std::nullopt;
+}
+
+// The format is durable before the first entry, whose change an older release would take for damage.
+void LogStore::add_ended_table(std::span<const Persist> batches) {
+  const auto has_entries = [](const Persist& batch) {
+    return std::ranges::any_of(batch.ops,
+                               [](const PersistOp& op) { return std::holds_alternative<ListEnded>(op); });
+  };
+  if (has_ended_table_ || no_room_ || std::ranges::none_of(batches, has_entries) || !flush()) return;
+  has_ended_table_ = db_.run("BEGIN IMMEDIATE") && allow_packed_rows(db_) && EndedTable::create(db_) &&
+                     db_.commit_with_sync();
+  if (!has_ended_table_) roll_back();
+}
+
+std::optional<Refusal> LogStore::apply(const ListEnded& op) {
+  const TopicRow* topic = topic_of(op.log, op.topic);
+  if (topic == nullptr) return Refusal::no_such;
+  if (!has_ended_table_ || no_room_) return Refusal::disk_full;
+  for (const EndedEntry& entry : op.entries) {
+    const StreamRow* stream = book_.find_stream(topic->id, entry.publisher, entry.incarnation);
+    if (stream == nullptr) stream = &book_.add_stream(topic->id, entry.publisher, entry.incarnation);
+    EndedRow{topic->id, entry.position, entry.tag, stream->id, entry.last}.save(changes_);
+  }
   return std::nullopt;
 }
 

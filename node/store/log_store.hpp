@@ -129,6 +129,8 @@ class LogStore {
   std::optional<Refusal> apply(const AdvanceClock& op);
   std::optional<Refusal> apply(const DropLog& op);
   std::optional<Refusal> apply(const ForgetStream& op);
+  std::optional<Refusal> apply(const ListEnded& op);
+  void add_ended_table(std::span<const Persist> batches);
   void erase_dropped_logs();
   void erase_log(RowId id);
 
@@ -173,10 +175,11 @@ class LogStore {
   std::map<RowId, Seq> risen_, committed_floors_;  // by stream
   // By topic that is held for cursors: what they have passed, by stream. A topic that is not here is held
   // whole.
-  std::map<RowId, std::optional<std::map<RowId, Seq>>> holds_;
+  std::map<RowId, std::optional<std::map<std::pair<PeerId, Incarnation>, Seq>>> holds_;
   StoreCounts counts_;
   std::optional<Time> seen_;  // protocol time of the last persist
   bool full_ = false, scarce_ = false;
+  bool has_ended_table_ = false;
   bool no_room_ = false;  // a write found none: no events until the probe and the reserve say otherwise
   bool has_dropped_logs_ = true;  // retention is still emptying them
   bool mark_due_ = false;         // of the last commit

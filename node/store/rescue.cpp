@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/rescue.hpp"
 
+#include "node/store/ended_table.hpp"
 #include "node/store/packed_row.hpp"
 #include "node/store/salvaged_tables.hpp"
 #include "node/store/wal_tail.hpp"
@@ -43,6 +44,7 @@ class Rescue {
   }
   void copy_logs();
   void copy_streams();
+  void copy_ended();
   bool copy_events(Database& db, RowId last, const std::function<void(RowId, RowId)>& progress);
   void copy_event(const Statement& from);
   void mark_lost(Stream& stream, Seq upto);
@@ -125,6 +127,17 @@ void Rescue::copy_streams() {
       row.floor = row.held = {};
     }
     streams_[row.id] = {topic->second, row, row.floor};
+  });
+}
+
+void Rescue::copy_ended() {
+  EndedTable{source_.tail.rows}.each([&](const EndedRow& row, bool is_intact) {
+    const auto found = streams_.find(row.stream);
+    if (!is_intact) lose({}, "an entry of an ended stream; a sole replica may number its events again");
+    if (!is_intact || found == streams_.end()) return;
+    const Stream& stream = found->second;
+    const EndedEntry entry{row.position, row.tag, stream.row.publisher, stream.row.incarnation, row.last};
+    batch_.ops.emplace_back(ListEnded{stream.topic.slot, stream.topic.id, {entry}});
   });
 }
 
@@ -249,6 +262,7 @@ void Rescue::list_losses() {
 bool Rescue::run(const std::function<void(RowId, RowId)>& progress) {
   copy_logs();
   copy_streams();
+  copy_ended();
   Database db = open_to_read(folder_.path, folder_.vfs);
   if (!flush() || !copy_events(db, source_.last_place, progress) ||
       !copy_events(source_.tail.rows, header_.arrivals, {}))
@@ -268,7 +282,7 @@ void Rescue::report(const Persisted& answer) {
   }
   for (const RefusedOp& refused : answer.refused) {
     const auto* append = std::get_if<AppendBatch>(&batch_.ops[refused.op]);
-    if (append && append->bytes.empty() && refused.why == Refusal::disk_full) ++report_.no_room;
+    if ((!append || append->bytes.empty()) && refused.why == Refusal::disk_full) ++report_.no_room;
     if (append == nullptr || append->bytes.empty()) continue;
     --report_.batches;
     report_.events -= append->count;

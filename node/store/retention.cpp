@@ -55,7 +55,7 @@ bool LogStore::needed(const TopicRow& topic, const StreamRow& stream, Seq last) 
   const auto hold = holds_.find(topic.id);
   if (hold == holds_.end()) return true;  // nobody has said yet what cursors need
   if (!hold->second) return false;
-  const auto passed = hold->second->find(stream.id);
+  const auto passed = hold->second->find({stream.publisher, stream.incarnation});
   return passed == hold->second->end() || passed->second < last;
 }
 

@@ -14,7 +14,8 @@ namespace {
 bool salvage_table(const WalFolder& folder, const std::string& table, Database& into) {
   Database from = open_to_read(folder.path, folder.vfs);
   if (from.number(("SELECT count(*) FROM sqlite_master WHERE name = '" + table + "'").c_str()) == 0)
-    return table == "orders" && from.trouble() == Trouble::none;  // Format 1 creates it on first use.
+    return (table == "orders" || table == "ended") &&
+           from.trouble() == Trouble::none;  // Created on first use.
   const auto columns =
       static_cast<int>(into.number(("SELECT count(*) FROM pragma_table_info('" + table + "')").c_str()));
   std::string sql = "INSERT OR IGNORE INTO " + table + " VALUES(?";
@@ -41,7 +42,8 @@ SalvagedTables salvage_tables(const WalFolder& folder) {
   const auto store = Tables{db}.load_store();
   db.read_on();
   found.tail = read_wal_tail(folder, db, store.value_or(StoreRow{}).commits, [&](Database& into) {
-    for (const char* table : {"store", "logs", "topics", "streams", "cursors", "last_values", "orders"})
+    for (const char* table :
+         {"store", "logs", "topics", "streams", "cursors", "last_values", "orders", "ended"})
       if (!salvage_table(folder, table, into)) found.cut_short.insert(table);
   });
   db.read_on();

@@ -43,7 +43,8 @@ IndexEntry take_entry(const Statement& from) {
 }
 
 Tables::Tables(Database& db, ChangeList* changes)
-    : changes_{changes},
+    : db_{&db},
+      changes_{changes},
       store_{db,
              "SELECT incarnation, commits, arrivals, clock, logs, topics, streams, \"check\" FROM store "
              "WHERE id = 1"},
@@ -131,16 +132,16 @@ bool Tables::take_topic(TopicRow& row) const {
   return good && row.check() == topics_.u64(12);
 }
 
-bool Tables::take_stream(StreamRow& row) const {
-  row.id = streams_.u64(0);
-  row.topic = streams_.u64(1);
-  const bool good = streams_.array(2, row.publisher.raw);
-  row.incarnation = Incarnation{streams_.u64(3)};
-  row.held = Seq{streams_.u64(4)};
-  row.floor = Seq{streams_.u64(5)};
-  row.rows = streams_.u64(6);
-  row.sum = {streams_.u64(7), streams_.u64(8)};
-  return good && row.check() == streams_.u64(9);
+bool take(const Statement& from, StreamRow& row) {
+  row.id = from.u64(0);
+  row.topic = from.u64(1);
+  const bool good = from.array(2, row.publisher.raw);
+  row.incarnation = Incarnation{from.u64(3)};
+  row.held = Seq{from.u64(4)};
+  row.floor = Seq{from.u64(5)};
+  row.rows = from.u64(6);
+  row.sum = {from.u64(7), from.u64(8)};
+  return good && row.check() == from.u64(9);
 }
 
 void Tables::save(const StoreRow& row) {
@@ -203,6 +204,36 @@ void Tables::drop_event(RowId at) { changes_->add(Change::drop_event, at); }
 void Tables::save_state(const EventRow& row) {
   changes_->add(row.state == RowState::expired ? Change::expire_event : Change::set_event_state, row.at,
                 row.state, row.check());
+}
+
+std::optional<StreamRow> Tables::find_stream(RowId id) {
+  apply();
+  if (!find_stream_.is_prepared()) find_stream_ = {*db_, "SELECT * FROM streams WHERE id = ?"};
+  if (!find_stream_.first(id)) return std::nullopt;
+  StreamRow row;
+  const bool good = take(find_stream_, row);
+  find_stream_.end();
+  if (good) return row;
+  db_->fail(Trouble::damaged, "the row of a stream is corrupt");
+  return std::nullopt;
+}
+
+std::optional<RowId> Tables::stream_id(RowId topic, const PeerId& publisher, Incarnation incarnation) {
+  apply();
+  if (!stream_id_.is_prepared())
+    stream_id_ = {*db_, "SELECT id FROM streams WHERE topic = ? AND publisher = ? AND incarnation = ?"};
+  if (!stream_id_.first(topic, view(publisher), incarnation.raw())) return std::nullopt;
+  const RowId id = stream_id_.u64(0);
+  stream_id_.end();
+  return id;
+}
+
+std::vector<RowId> Tables::streams_of(RowId topic) {
+  apply();
+  std::vector<RowId> ids;
+  Statement rows{*db_, "SELECT id FROM streams WHERE topic = ?"};
+  for (bool row = rows.first(topic); row; row = rows.next()) ids.push_back(rows.u64(0));
+  return ids;
 }
 
 std::optional<IndexEntry> Tables::find_entry(RowId stream, SeqRange range) {

@@ -26,6 +26,9 @@ inline constexpr const char* event_columns =
 inline constexpr const char* last_value_columns = "topic, key, at, place, \"check\"";
 [[nodiscard]] bool take(const Statement& from, LastValueRow& row);
 
+// From a row of the table `streams`. False: it does not check.
+[[nodiscard]] bool take(const Statement& from, StreamRow& row);
+
 // An entry of the index by_stream: enough to tell what a row should be.
 struct IndexEntry {
   RowId at = 0;
@@ -66,7 +69,7 @@ class Tables {
   void each_stream(Each&& each) {
     for (bool row = streams_.first(); row; row = streams_.next()) {
       StreamRow stream;
-      const bool good = take_stream(stream);
+      const bool good = take(streams_, stream);
       each(stream, good);
     }
     streams_.end();
@@ -124,6 +127,10 @@ class Tables {
   void insert(const EventRow& row, WalPosition bytes);
   void drop_event(RowId at);
   void save_state(const EventRow& row);  // of a row whose state has changed; an expired one loses its bytes
+  // A corrupt row becomes the trouble of the database.
+  [[nodiscard]] std::optional<StreamRow> find_stream(RowId id);
+  [[nodiscard]] std::optional<RowId> stream_id(RowId topic, const PeerId& publisher, Incarnation incarnation);
+  [[nodiscard]] std::vector<RowId> streams_of(RowId topic);
   // The entry of exactly these numbers.
   [[nodiscard]] std::optional<IndexEntry> find_entry(RowId stream, SeqRange range);
   // The row at a place: none if there is none. `good`: it checks.
@@ -159,9 +166,10 @@ class Tables {
   bool take_log(LogRow& row) const;
   bool take_cursor(DurableCursor& cursor) const;
   bool take_topic(TopicRow& row) const;
-  bool take_stream(StreamRow& row) const;
 
+  Database* db_ = nullptr;
   ChangeList* changes_ = nullptr;
+  Statement find_stream_, stream_id_;  // prepared at their first use
   Statement store_, logs_, topics_, streams_, faults_, cursors_, last_values_, entries_, places_, find_entry_,
       find_;
   Statement bytes_, oldest_, newest_, next_expired_, next_expiry_, find_last_, is_last_, has_events_, sizes_;

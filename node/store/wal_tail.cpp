@@ -2,6 +2,7 @@
 #include "node/store/wal_tail.hpp"
 
 #include "node/store/change_list.hpp"
+#include "node/store/ended_table.hpp"
 #include "node/store/schema.hpp"
 #include "node/store/wal_scanner.hpp"
 
@@ -12,6 +13,7 @@ WalTail read_wal_tail(const WalFolder& folder, Database& db, std::uint64_t commi
   WalTail tail{{":memory:", Database::Mode::read_write, nullptr}, commits};
   make_tables(tail.rows);
   add_wal_tables(tail.rows);
+  EndedTable::create(tail.rows);
   if (seed) seed(tail.rows);
   if (db.number("SELECT count(*) FROM sqlite_master WHERE name = 'wal'") == 0) return tail;
   auto from = load_wal_position(db);

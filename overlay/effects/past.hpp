@@ -6,10 +6,12 @@
 
 #include "overlay/base/slab.hpp"
 #include "overlay/base/strong.hpp"
+#include "overlay/effects/ended.hpp"
 
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -66,10 +68,11 @@ struct ReadWish {
   std::vector<StreamSpan> ranges{};
   std::uint64_t place = 0;
   PastStart start{};
-  std::string where{};             // the reader's predicate; empty: it wants everything
-  std::uint64_t window = 0;        // bytes that the answer may still have, in further pages
-  bool below_floor = false;        // The ranges include the last values that have outlived the retention.
-  std::uint64_t batches_sent = 0;  // in the earlier pages of the answer
+  std::string where{};                // the reader's predicate; empty: it wants everything
+  std::uint64_t window = 0;           // bytes that the answer may still have, in further pages
+  bool below_floor = false;           // The ranges include the last values that have outlived the retention.
+  std::uint64_t batches_sent = 0;     // in the earlier pages of the answer
+  std::optional<EndedQuery> ended{};  // It replaces the questions above.
 
   // The ranges belong to an order channel. The answer says where a reader of this sequence number begins.
   [[nodiscard]] bool seeks_number() const { return start.kind == PastKind::beginning; }
@@ -89,6 +92,7 @@ struct ReadAnswer {
   std::vector<std::uint16_t> values{};  // last values: which event of each batch
   std::vector<StreamSpan> damaged{};    // The answer omits these events.
   bool failed = false;                  // The store could not be read, so the answer proves nothing.
+  EndedAnswer ended{};
 };
 
 }  // namespace boato

@@ -173,7 +173,7 @@ struct DropLog {
   LogSlot log;
 };
 
-// Deletes the floor of a stream that has no stored event any more.
+// Deletes the floor and the list entries of a stream that has no stored event any more.
 struct ForgetStream {
   LogSlot log;
   TopicId topic;
@@ -181,8 +181,15 @@ struct ForgetStream {
   Incarnation incarnation;
 };
 
+// Adds entries to the list of ended streams.
+struct ListEnded {
+  LogSlot log;
+  TopicId topic;
+  std::vector<EndedEntry> entries;
+};
+
 using PersistOp = std::variant<OpenLog, KeepTopic, AppendBatch, RaiseFloor, SaveMeta, KeepOrder, SaveCursor,
-                               DropCursor, HoldFrom, AdvanceClock, DropLog, ForgetStream>;
+                               DropCursor, HoldFrom, AdvanceClock, DropLog, ForgetStream, ListEnded>;
 
 struct Persist {
   PersistNumber batch;

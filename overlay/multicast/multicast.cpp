@@ -78,7 +78,7 @@ void Multicast::set_parent(Time now, LinkId parent, Effects& fx) {
 void Multicast::on(Time now, const LinkInfo& from, const wire::LeafFrontiers& m, Effects& fx) {
   if (!well_formed_have(m.streams)) return refuse_malformed(context_, from, fx);
   if (!from.is_parent || !participation_.started()) return;
-  raise_mark({m.generation, m.mark});
+  if (context_.to_all) raise_mark({m.generation, m.mark});
   HaveReader reader{m.streams};
   for (HaveEntry entry; reader.next(entry);)
     if (entry.tag != context_.own_tag && !sparse_.on_parent(now, entry, m.filter))

@@ -268,14 +268,19 @@ void CursorKeeper::on_deadline(Time now, Journal& journal) {
 }
 
 std::uint64_t CursorKeeper::behind(const Cursor& cursor, const KeptStreams& kept) {
-  std::uint64_t events = 0;
+  std::uint64_t events = 0, unloaded_taken = 0;
+  for (const StreamSpan& span : cursor.taken) unloaded_taken += span.upto.raw();
   for (const KeptStream& s : kept.all()) {
     const auto taken = std::ranges::lower_bound(cursor.taken, s.key, {}, stream_key);
     Seq from = s.floor;
-    if (taken != cursor.taken.end() && stream_key(*taken) == s.key) from = std::max(from, taken->upto);
+    if (taken != cursor.taken.end() && stream_key(*taken) == s.key) {
+      from = std::max(from, taken->upto);
+      unloaded_taken -= taken->upto.raw();
+    }
     if (s.stored.frontier() > from) events += s.stored.frontier().raw() - from.raw();
   }
-  return events;
+  // The floors of the other streams are unknown, so their part is too low once events have expired.
+  return events + kept.list.unloaded_events - std::min(kept.list.unloaded_events, unloaded_taken);
 }
 
 std::vector<CursorView> CursorKeeper::cursors(const KeptStreams& kept,

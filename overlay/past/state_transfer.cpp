@@ -4,6 +4,7 @@
 #include "overlay/base/mutant.hpp"
 #include "overlay/past/spans.hpp"
 #include "overlay/wire/batch.hpp"
+#include "overlay/wire/ended_message.hpp"
 
 #include <algorithm>
 
@@ -39,6 +40,7 @@ bool StateTransfer::on(Time now, const LinkInfo& from, const wire::PastTell& tel
     context_.catch_up.want(now, tag, key, span.upto);
     context_.catch_up.on_floor(now, tag, span.from);
   }
+  if (state != CopyState::lost && tell.place > 0) list_end_ = std::max(list_end_, tell.place - 1);
   if (tell.more) ask_at_ = now + context_.config.again_after;
   if (!tell.more) witnesses_.add(from.peer, state);
   context_.catch_up.set_former_replicas(witnesses_.sources());
@@ -60,8 +62,11 @@ void StateTransfer::ask_witnesses(Time now, Effects& fx) {
     if (!link) continue;
     ask_at_ = now + pause(now) + link->rtt;
     fx.send(link->id, Flow::control,
-            wire::PastAsk{
-                context_.tag, wire::heir_reader, static_cast<std::uint8_t>(PastKind::beginning), 0, {}});
+            wire::PastAsk{context_.tag,
+                          wire::heir_reader,
+                          static_cast<std::uint8_t>(PastKind::beginning),
+                          wire::heir_follows_list,
+                          {}});
   }
 }
 
@@ -79,7 +84,7 @@ void StateTransfer::on_deadline(Time now, Effects& fx) {
     unmet += is_met ? 0 : 1;
     at = is_met ? targets_.erase(at) : std::next(at);
   }
-  done_ = targets_.empty();
+  done_ = targets_.empty() && !lacks_list();
   due_ = done_ ? never : now + std::max(pause(now) / 4, transfer_poll_interval);
 }
 

@@ -33,6 +33,9 @@ class StateTransfer {
   // This replica has stored everything that the witnesses can supply.
   [[nodiscard]] bool done() const { return done_; }
   [[nodiscard]] bool lacks_witnesses() const { return !witnesses_.suffice(); }
+  // A witness has listed ended streams that this replica has not.
+  [[nodiscard]] bool lacks_list() const { return context_.log.kept().list.copied < list_end_; }
+  [[nodiscard]] std::vector<PeerId> sources() const { return witnesses_.sources(); }
   [[nodiscard]] bool needs_recovery() const { return witnesses_.majority_is_lost(); }
   [[nodiscard]] std::uint64_t number() const { return number_; }
 
@@ -52,6 +55,7 @@ class StateTransfer {
   Witnesses witnesses_;
   const std::uint64_t number_;
   std::map<StreamTag, Seq> targets_;  // The store has not reached these frontiers.
+  ListPosition list_end_ = 0;
   Time started_, due_, ask_at_{};
   bool has_begun_ = false, done_ = false;
 };

@@ -96,35 +96,11 @@ void PastTeller::on(const LinkInfo& from, const wire::PastAsk& ask, const KeptSt
 }
 
 void PastTeller::tell(LinkId to, ReaderId reader, const PastStart& start, std::uint64_t place,
-                      std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx) const {
-  std::array<std::byte, spans_part_bytes> room;
-  SpanWriter writer{room};
-  const auto send = [&](bool more) {
-    fx.send(
-        to, Flow::repair,
-        wire::PastTell{context_.tag, reader.raw(), place, more, writer.written(),
-                       context_.lost ? 0 : context_.configuration, context_.whole == context_.configuration});
-    writer.clear();
-  };
-  for (const KeptStream& s : kept.all()) {
-    // An heir owes what was acknowledged, not what may be nowhere.
-    const bool heir = reader.raw() == wire::heir_reader;
-    const Seq upto = std::max(heir ? s.stored.frontier() : s.stored.highest(), s.floor);
-    Seq from = upto;
-    if (start.kind == PastKind::beginning) from = s.floor;
-    if (start.kind == PastKind::number && start.value > 0)
-      from = std::clamp(Seq{start.value - 1}, s.floor, upto);
-    const auto at = std::ranges::lower_bound(starts, s.key, {}, [](const StreamSpan& span) {
-      return StreamKey{span.publisher, span.incarnation};
-    });
-    if (at != starts.end() && StreamKey{at->publisher, at->incarnation} == s.key)
-      from = std::clamp(at->from, s.floor, upto);
-    const StreamSpan span{s.key.publisher, s.key.incarnation, from, upto};
-    if (writer.add(span)) continue;
-    send(true);
-    static_cast<void>(writer.add(span));
-  }
-  send(false);
+                      std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx) {
+  const std::uint64_t configuration = context_.lost ? 0 : context_.configuration;
+  const bool is_whole = context_.whole == context_.configuration;
+  lister_.tell(to, {context_.tag, reader.raw(), place, false, {}, configuration, is_whole}, start, starts,
+               kept, fx);
 }
 
 bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const KeptStreams& kept, Effects& fx,
@@ -305,6 +281,7 @@ bool PastTeller::plan_next_page(ReadWish wish, const ReadAnswer& answer, std::si
 }
 
 void PastTeller::on_deadline(Time now, const LinkTable& links, const KeptStreams& kept, Effects& fx) {
+  lister_.on_deadline(now, links, fx);
   for (NextPage& page : std::exchange(next_pages_, {})) {
     const LinkInfo* link = links.find(page.wish.to);
     if (!link) continue;

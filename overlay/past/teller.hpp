@@ -7,6 +7,7 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/past/config.hpp"
+#include "overlay/past/stream_lister.hpp"
 #include "overlay/stream/kept_streams.hpp"
 #include "overlay/wire/past_messages.hpp"
 
@@ -44,7 +45,8 @@ class PastTeller {
                         Effects& fx, std::uint64_t window = 0);
   // Reads the next pages of long answers, as far as their links have room.
   void on_deadline(Time now, const LinkTable& links, const KeptStreams& kept, Effects& fx);
-  [[nodiscard]] Time next_deadline() const { return due_; }
+  [[nodiscard]] Time next_deadline() const { return std::min(due_, lister_.next_deadline()); }
+  [[nodiscard]] StreamLister& lister() { return lister_; }
   void on_read(const ReadWish& wish, const ReadAnswer& answer, const KeptStreams& kept, Effects& fx);
   void on_link_down(LinkId link) {
     std::erase_if(reading_, [&](const auto& reader) { return std::get<LinkId>(reader) == link; });
@@ -54,7 +56,7 @@ class PastTeller {
   void read(ReadWish wish, const KeptStreams& kept, Effects& fx);
   // `starts`: streams that begin elsewhere than at their ends.
   void tell(LinkId to, ReaderId reader, const PastStart& start, std::uint64_t place,
-            std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx) const;
+            std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx);
   void give(const ReadWish& wish, unsigned flags, std::uint64_t place, std::span<const StreamSpan> left_out,
             const EventRef& batch, Effects& fx) const;
   // Returns true if the answer goes on with another page.
@@ -65,6 +67,7 @@ class PastTeller {
     bool is_flushed = false;  // the link's backlog includes the previous page
   };
   const Context context_;
+  StreamLister lister_{context_.topic};
   std::vector<NextPage> next_pages_;
   Time due_ = never;
   std::vector<std::tuple<LinkId, ReaderId, PastKind>> reading_;

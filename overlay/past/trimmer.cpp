@@ -129,6 +129,10 @@ Trimmer::Step Trimmer::advance(Time now, const Replica& replica) {
   // A floor above the stored events could split a batch that is still to come.
   std::erase_if(released_, [&](const auto& entry) {
     const KeptStream* kept = replica.events.find(entry.first);
+    if (!replica.events.knows(entry.first)) {
+      due_ = std::min(due_, now + pass_retry);
+      return false;
+    }
     if (!kept) return true;
     const Seq upto = std::min(entry.second, kept->stored.frontier());
     if (upto > kept->floor) step.events.emplace_back(kept->key, upto);

@@ -16,6 +16,11 @@ namespace {
 constexpr std::size_t held_room = 16 * 1024;
 constexpr std::size_t checkpoints_max = 256;
 
+void note_entry(KeptStream& kept, const EndedEntry& entry) {
+  kept.listed = std::max(kept.listed, entry.last);
+  kept.listed_at = std::max(kept.listed_at, entry.position);
+}
+
 }  // namespace
 
 void Holder::recover(const StoredStream& stored) {
@@ -23,6 +28,8 @@ void Holder::recover(const StoredStream& stored) {
       wire::stream_tag(*context_.self.crypto, context_.id, stored.key.publisher, stored.key.incarnation);
   KeptStream& kept = kept_.make(tag, stored.key);
   kept.floor = stored.floor;
+  kept.listed = stored.listed;
+  kept.listed_at = stored.listed_at;
   kept.stored.skip(std::max(stored.floor, stored.upto));
   for (const SeqRange& run : stored.above) kept.stored.account(run, fresh_);
   if (kept.expired()) ++recovered_expired_;
@@ -258,9 +265,69 @@ void Holder::on_damage(StreamTag tag, std::vector<SeqRange> damaged) {
 
 void Holder::skip_lost(StreamTag tag, Seq upto) {
   KeptStream& kept = *kept_.find(tag);
-  if (!kept.in_flight.empty() || kept.expiring > kept.stored.frontier()) return;
+  if (kept.is_loading || !kept.in_flight.empty() || kept.expiring > kept.stored.frontier()) return;
   kept.lost.push_back({next(kept.stored.frontier()), upto});
   give_up(tag, kept.key, upto);
+}
+
+// --- The list of ended streams.
+
+void Holder::recover_list(Incarnation horizon) {
+  ListSummary& list = kept_.list;
+  for (const KeptStream& kept : kept_.all()) list.end = std::max(list.end, kept.listed_at);
+  list.horizon = horizon;
+  list.copied = context_.lost && *context_.lost ? 0 : list.end;
+}
+
+void Holder::list(std::vector<EndedEntry> entries, Journal& journal) {
+  listing_ = entries;
+  journal.list_ended(log_, context_.id, context_.tag, std::move(entries));
+}
+
+void Holder::on_listed(bool is_stored) {
+  if (!is_stored) listing_.clear();
+  for (const EndedEntry& entry : std::exchange(listing_, {})) {
+    kept_.list.copied = entry.position;
+    kept_.list.end = std::max(kept_.list.end, entry.position);
+    kept_.list.horizon = std::max(kept_.list.horizon, entry.incarnation);
+    if (KeptStream* kept = kept_.find(entry.tag)) note_entry(*kept, entry);
+  }
+}
+
+void Holder::on_loaded(std::span<const StreamTag> tags, const EndedAnswer& answer) {
+  for (const EndedEntry& entry : answer.entries) {
+    if (!kept_.requested().contains(entry.tag)) continue;
+    KeptStream& kept = kept_.make(entry.tag, {entry.publisher, entry.incarnation});
+    kept.floor = std::max(kept.floor, entry.floor);
+    kept.stored.skip(std::max(entry.floor, entry.held));
+    note_entry(kept, entry);
+    rise(kept);
+  }
+  for (const StreamTag tag : tags)
+    if (kept_.requested().contains(tag)) kept_.on_looked_up(tag);
+  kept_.list.first = answer.first;
+  kept_.list.unloaded_events = 0;
+  kept_.list.unloaded_events = answer.events - std::min(answer.events, kept_.events());
+}
+
+void Holder::unload(const std::function<bool(const KeptStream&)>& is_unused) {
+  kept_.erase_if([&](const KeptStream& kept) {
+    if (!kept.is_listed() || !kept.is_at_rest() || kept_.requested().contains(kept.tag) || !is_unused(kept))
+      return false;
+    kept_.list.unloaded_events += kept.events();
+    return true;
+  });
+  drop_unknown_tags();
+}
+
+void Holder::forget_listed(const EndedEntry& entry, Journal& journal) {
+  journal.forget_stream(log_, context_.id, {entry.publisher, entry.incarnation});
+  kept_.on_looked_up(entry.tag);
+  has_forgotten_ = true;
+}
+
+void Holder::drop_unknown_tags() {
+  for (auto* tags : {&news_, &risen_}) std::erase_if(*tags, [&](StreamTag tag) { return !kept_.find(tag); });
 }
 
 // --- what is said

@@ -99,18 +99,25 @@ class Holder {
   // f(const StreamKey&, SeqRange, std::span<const wire::Condition>) for each stream that is held further,
   // without a hole, than when this was called last: what may be numbered, and the conditions on what is new
   // of it.
-  template <class F>
-  void take_risen(F&& f) {
-    for (const StreamTag tag : risen_)
-      if (KeptStream* kept = kept_.find(tag);
-          kept && std::exchange(kept->risen, false) && kept->begins <= kept->stored.frontier()) {
+  // A stream waits for a later call unless `is_ready(const KeptStream&)` is true.
+  template <class F, class Ready>
+  void take_risen(F&& f, const Ready& is_ready) {
+    std::erase_if(risen_, [&](StreamTag tag) {
+      KeptStream* kept = kept_.find(tag);
+      if (kept && !is_ready(*kept)) return false;
+      if (kept && std::exchange(kept->risen, false) && kept->begins <= kept->stored.frontier()) {
         const auto next =
             std::ranges::upper_bound(kept->conditions, kept->stored.frontier(), {}, &wire::Condition::seq);
         f(kept->key, SeqRange{kept->begins, kept->stored.frontier()},
           std::span{kept->conditions.begin(), next});
         kept->conditions.erase(kept->conditions.begin(), next);
       }
-    risen_.clear();
+      return true;
+    });
+  }
+  template <class F>
+  void take_risen(F&& f) {
+    take_risen(f, [](const KeptStream&) { return true; });
   }
   // The conditions on events of a batch that is kept or about to be, for take_risen.
   void note_conditions(StreamTag tag, const wire::BatchView& batch);
@@ -134,8 +141,27 @@ class Holder {
         kept_.erase_if([&](const KeptStream& kept) { return kept.expired() && unused(kept); });
     recovered_expired_ -= std::min(count, recovered_expired_);
     has_forgotten_ = has_forgotten_ || count > 0;
-    std::erase_if(news_, [&](StreamTag tag) { return !kept_.find(tag); });
+    drop_unknown_tags();
   }
+
+  // --- The list of ended streams (docs/design/ended.md).
+
+  // Call it after recover().
+  void recover_list(Incarnation horizon);
+  // Adds the stream of an entry even beyond the limit, because listing it makes room.
+  const KeptStream& add_ended(const EndedEntry& entry) {
+    return kept_.make(entry.tag, {entry.publisher, entry.incarnation});
+  }
+  // Writes entries for streams that are in memory. One such write runs at a time.
+  void list(std::vector<EndedEntry> entries, Journal& journal);
+  [[nodiscard]] bool is_listing() const { return !listing_.empty(); }
+  void on_listed(bool is_stored);
+  // Takes the store's answer for requested streams.
+  void on_loaded(std::span<const StreamTag> tags, const EndedAnswer& answer);
+  // Leaves to the store the listed streams for which `is_unused` is true.
+  void unload(const std::function<bool(const KeptStream&)>& is_unused);
+  // Deletes an expired stream that is not in memory.
+  void forget_listed(const EndedEntry& entry, Journal& journal);
 
   // A pull that only the store can answer. False: one of this link waits already, or too many do.
   bool read(LinkId link, StreamTag stream, SeqRange range, Effects& fx);
@@ -152,6 +178,7 @@ class Holder {
   void ask_missing(Time now, KeptStream& kept, const wire::BatchView& batch, const EventRef& bytes,
                    Journal& journal);
   bool note_checkpoints(StreamTag tag, const wire::BatchView& batch);
+  void drop_unknown_tags();
   void note(KeptStream& kept);
   void rise(KeptStream& kept);
 
@@ -160,6 +187,7 @@ class Holder {
   KeptStreams kept_;
   std::vector<Checkpoint> checkpoints_;  // whose numbers are not known, oldest first
   std::vector<LinkId> reading_;
+  std::vector<EndedEntry> listing_;
   Fresh fresh_;
   std::unique_ptr<Divider> divider_;   // made when it is needed
   std::vector<StreamTag> news_;        // streams whose publishers have not heard how far they are stored

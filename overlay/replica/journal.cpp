@@ -23,6 +23,10 @@ void Journal::drop(LogSlot log) {
   dropped_in_ = numbers_ + 1;
 }
 
+void Journal::list_ended(LogSlot log, const TopicId& topic, TopicTag tag, std::vector<EndedEntry> entries) {
+  submit({log, 0, ListEnded{log, topic, std::move(entries)}, Asked{tag, {}, {}, 0, 0, 0, log, true}});
+}
+
 void Journal::forget_stream(LogSlot log, const TopicId& topic, const StreamKey& stream) {
   submit({log, 0, ForgetStream{log, topic, stream.publisher, stream.incarnation}});
 }

@@ -33,6 +33,7 @@ class Journal {
     std::uint64_t order = 0;  // the mark of a record of the voters' log
     std::uint64_t word = 0;   // the mark of what a voter has said of its successors; 0: it is an append
     LogSlot log{};
+    bool is_list = false;  // It has entries for the list of ended streams.
   };
 
   // What a cursor was saved or dropped for: who asked, and what is to be answered.
@@ -67,6 +68,7 @@ class Journal {
   // Replaces the voter's records by one that is incomplete, from which no voter resumes.
   void discard_order(LogSlot log);
   void drop(LogSlot log);
+  void list_ended(LogSlot log, const TopicId& topic, TopicTag tag, std::vector<EndedEntry> entries);
   void forget_stream(LogSlot log, const TopicId& topic, const StreamKey& stream);
   // Answers for a dropped log may still come. A new log of its topic would take them for its own.
   [[nodiscard]] bool is_dropping() const {

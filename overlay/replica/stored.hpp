@@ -17,6 +17,8 @@ struct StoredStream {
   Seq upto;                     // held without a hole, from the floor on
   std::vector<SeqRange> above;  // held beyond a hole
   std::vector<SeqRange> damaged{};
+  Seq listed{};  // by its newest entry in the list of ended streams
+  ListPosition listed_at = 0;
 };
 
 struct StoredTopic {
@@ -32,6 +34,8 @@ struct StoredTopic {
   LogFloor floor{};
   bool order_is_damaged = false;  // `order` is empty for that reason
   bool is_rescued = false;        // It may lack its newest commits.
+  // `streams` omits most listed streams, but not the last one. None has a higher incarnation than this.
+  Incarnation list_horizon{};
 };
 
 }  // namespace boato

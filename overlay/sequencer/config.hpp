@@ -50,6 +50,8 @@ struct SequencerConfig {
   // Replicas refuse the events of further streams. Each takes 150 B.
   std::size_t streams_max = 16384;
   std::size_t disk_streams_max = 131'072;  // It applies on disk, if all voters have wire::flag_indexes.
+  // With so many streams, a log on disk keeps half as many entries, and forgets the streams that have ended.
+  std::size_t disk_streams_kept = 8192;
 };
 
 }  // namespace boato

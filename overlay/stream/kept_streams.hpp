@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/base/ring.hpp"
+#include "overlay/effects/ended.hpp"
 #include "overlay/stream/stream.hpp"
 #include "overlay/wire/condition.hpp"
 
@@ -38,6 +39,21 @@ struct KeptStream {
   Seq expiring{};                   // The store was asked to raise the floor to here.
   std::vector<SeqRange> damaged{};  // `stored` includes these events too, but the store cannot read them.
   Seq destroyed_upto{};             // No other replica can supply the damaged events up to here.
+  Seq listed{};                     // The list of ended streams names the stream up to here.
+  ListPosition listed_at = 0;
+  bool is_loading = false;  // The store may have more of the stream than `stored` says.
+
+  [[nodiscard]] bool is_listed() const {
+    return listed > Seq{} && stored.frontier() == listed && stored.complete();
+  }
+  // The store alone can restore this state.
+  [[nodiscard]] bool is_at_rest() const {
+    return !is_loading && stored.complete() && in_flight.empty() && damaged.empty() &&
+           (lost.empty() || expired());
+  }
+  [[nodiscard]] std::uint64_t events() const {
+    return stored.frontier().raw() - std::min(floor, stored.frontier()).raw();
+  }
 
   // Another replica may still supply a damaged event of the range.
   [[nodiscard]] bool awaits_repair(SeqRange range = {Seq{1}, Seq{UINT64_MAX}}) const {
@@ -61,8 +77,43 @@ struct KeptStream {
   }
 };
 
+// What a replica knows of its list of ended streams without a read.
+struct ListSummary {
+  ListPosition first = 0, end = 0;
+  ListPosition copied = 0;  // A replica that has lost its copy reads the whole list again.
+  Incarnation horizon;      // No listed stream has a higher incarnation.
+  std::uint64_t unloaded_events = 0;
+};
+
+// Listed streams are here only while they are in use. find() therefore proves no absence without knows().
 class KeptStreams {
  public:
+  ListSummary list;
+
+  // False: the store must be asked first. The call requests that, and the caller tries again later.
+  [[nodiscard]] bool knows(StreamTag tag, Incarnation incarnation = {}) const {
+    if (list.end == 0) return true;
+    if (const KeptStream* kept = find(tag)) return !kept->is_loading;
+    if (incarnation > list.horizon || absent_.contains(tag)) return true;
+    if (requested_.size() < requested_max) requested_.insert(tag);
+    return false;
+  }
+  [[nodiscard]] const std::set<StreamTag>& requested() const { return requested_; }
+  // Ends a request. A stream that the store has listed must have been added before.
+  void on_looked_up(StreamTag tag) {
+    requested_.erase(tag);
+    if (absent_.size() >= 4 * requested_max) absent_.clear();
+    if (KeptStream* kept = find(tag))
+      kept->is_loading = false;
+    else
+      absent_.insert(tag);
+  }
+  [[nodiscard]] std::uint64_t events() const {
+    std::uint64_t sum = list.unloaded_events;
+    for (const auto& entry : streams_) sum += entry.second.events();
+    return sum;
+  }
+
   [[nodiscard]] KeptStream* find(StreamTag tag) {
     const auto at = streams_.find(tag);
     return at == streams_.end() ? nullptr : &at->second;
@@ -74,7 +125,10 @@ class KeptStreams {
   KeptStream& make(StreamTag tag, const StreamKey& key) {
     if (KeptStream* known = find(tag)) return *known;
     by_publisher_.emplace(ring_place(key.publisher), tag);
-    return streams_.emplace(tag, KeptStream{tag, key, {}, Stream{tag}, {}, {}}).first->second;
+    KeptStream& kept = streams_.emplace(tag, KeptStream{tag, key, {}, Stream{tag}, {}, {}}).first->second;
+    kept.is_loading = absent_.erase(tag) == 0 && list.end > 0 && key.incarnation <= list.horizon;
+    if (kept.is_loading) requested_.insert(tag);
+    return kept;
   }
   // Calls f(KeptStream&) for each stream of the publisher.
   template <class F>
@@ -114,7 +168,11 @@ class KeptStreams {
   }
 
  private:
+  static constexpr std::size_t requested_max = 2048;
+
   std::map<StreamTag, KeptStream> streams_;
+  mutable std::set<StreamTag> requested_;
+  std::set<StreamTag> absent_;                                  // The list does not name these.
   std::set<std::pair<std::uint64_t, StreamTag>> by_publisher_;  // The number is its place on the ring.
 };
 

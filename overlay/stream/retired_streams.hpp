@@ -6,6 +6,7 @@
 
 #include "overlay/stream/stream_key.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -32,6 +33,8 @@ class RetiredStreams {
   // after `until`, and those with an incarnation above `horizon_max`.
   void prune(std::size_t keep, Time until, Incarnation horizon_max);
 
+  // A stream of this incarnation has lost its entry in the list of ended streams.
+  void raise_horizon(Incarnation forgotten) { horizon_ = std::max(horizon_, forgotten); }
   [[nodiscard]] Incarnation horizon() const { return horizon_; }
   [[nodiscard]] std::span<const Tombstone> all() const { return tombstones_; }
   [[nodiscard]] std::size_t size() const { return tombstones_.size(); }

@@ -32,6 +32,8 @@ struct StreamSetConfig {
   std::size_t expired_kept = 256;
   std::size_t tombstones_kept = 8'192;   // x 32 B; further ones are dropped once nobody mentions them
   std::size_t tombstones_max = 262'144;  // x 32 B = 8 MiB a topic
+  // A disk topic keeps so many ended streams in memory. The others go to its list, `ended_at_once` at a time.
+  std::size_t ended_kept = 256, ended_at_once = 256;
 };
 
 class StreamSet {
@@ -65,6 +67,8 @@ class StreamSet {
   [[nodiscard]] std::size_t slots() const { return slots_.size(); }  // all indexes are below
 
   [[nodiscard]] bool full() const { return by_tag_.size() >= config_.streams_max; }
+  // A disk topic with so many streams may have listed others.
+  [[nodiscard]] bool has_many() const { return 2 * (size() + retired_.size()) >= config_.ended_kept; }
   [[nodiscard]] bool has_room_for(const StreamKey& key) const;
   // The named streams of one publisher, oldest incarnation first. Valid until the set changes.
   [[nodiscard]] std::span<const StreamIndex> streams_of(const PeerId& publisher) const;

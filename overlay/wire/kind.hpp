@@ -90,6 +90,7 @@ enum class Kind : std::uint8_t {
   trimmed = 88,  // a checkpoint has released the start of a log
   retired = 91,  // multicast: streams that the sender has retired
   no_room = 92,  // multicast: a stream limit made the sender drop a batch
+  ended = 93,    // the list of the ended streams of a disk topic
   direct = 96,   // queues and replies: a message for the peer at the other end of the link
   // 88 to 95: replicas, order and receipts; 96 to 111: queues; 112 to 127: tools
   view_ask = 112,

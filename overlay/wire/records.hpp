@@ -34,8 +34,8 @@ enum PeerFlags : std::uint32_t {
   flag_parent = 1048576,        // roster entry, with flag_replica: it receives every event for its leaves
   flag_outbox = 2097152,        // may send the events of its earlier incarnations
   flag_polls = 4194304,         // roster entry: it polls for sequence numbers, and needs no announcements
-  // Understands key_messages.hpp, conditions on a key and logs with many streams. It compares no removed
-  // topics over a guest's link.
+  // Understands key_messages.hpp, ENDED, conditions on a key and logs with many streams. It compares no
+  // removed topics over a guest's link.
   flag_indexes = 16777216,
   // As a replica, it endorses checkpoints and leaves the duties of a topic to the elected leader.
   flag_endorses = 268435456,

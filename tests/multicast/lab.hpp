@@ -123,6 +123,7 @@ class Lab {
         std::make_unique<PeerCore>(config_, peer->self, slabs_, records_, Rng{peer->self.incarnation.raw()});
     if (!store.empty()) peer->core->recover(now_, std::move(store), std::nullopt);
     peer->core->remember(now_, at(i).core->directory().declarations(), {});
+    if (persist) peer->core->restore_fleet(now_, at(i).core->saved_fleet());
     peers_[i] = std::move(peer);
     at(i).core->start(now_, seed_peer == i ? std::vector<Address>{} : std::vector{address(seed_peer)});
     settle(i);
@@ -212,6 +213,10 @@ class Lab {
   // Asked for each frame; true drops it.
   std::function<bool(const Packet&, wire::Kind)> drop;
   std::function<void(Packet&, wire::Kind)> change;
+  // Without these, no write or read completes. `answer` passes the results to the peer's core.
+  std::function<void(std::size_t peer, Persist&&)> persist;
+  std::function<void(std::size_t peer, const ReadWish&)> read;
+  std::function<void(std::size_t peer)> answer;
   bool checks_invariants = true;
   bool other_hosts = false;
   std::map<wire::Kind, std::uint64_t> sent;
@@ -235,6 +240,7 @@ class Lab {
       }
       for (const DialWish& wish : host.dials) dial(i, wish);
       for (Packet& packet : host.packets) queue_.push_back(std::move(packet));
+      if (answer) answer(i);
     }
     if (checks_invariants) at(i).core->check_invariants();  // a turn of voters ends when it is drained
   }
@@ -272,9 +278,12 @@ class Lab {
     void on_gap(const GapNotice& gap) { lab.at(self).gaps.push_back(gap); }
     void on_notice(TopicNotice&& notice) { lab.at(self).notices.push_back(std::move(notice)); }
     void on_taken(const TakenNotice& taken) { lab.at(self).taken.push_back(taken); }
-    // The lab has no disk, so no write or read completes.
-    void on_persist(Persist&&) {}
-    void on_read(const ReadWish&) {}
+    void on_persist(Persist&& writes) {
+      if (lab.persist) lab.persist(self, std::move(writes));
+    }
+    void on_read(const ReadWish& wish) {
+      if (lab.read) lab.read(self, wish);
+    }
     void on_dial(const DialWish& wish) { dials.push_back(wish); }
     void on_close(LinkId link, CloseReason why) { closes.emplace_back(link, why); }
     void on_note(const Note& note) { lab.at(self).counts[note.counter] += note.n; }

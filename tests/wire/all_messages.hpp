@@ -7,6 +7,7 @@
 #include "overlay/wire/codec.hpp"
 #include "overlay/wire/direct_message.hpp"
 #include "overlay/wire/directory_messages.hpp"
+#include "overlay/wire/ended_message.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/leaf_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
@@ -27,7 +28,7 @@ using AllMessages =
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
                NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns, LeafHello, LeafWatch,
-               LeafJoin, LeafRoster, LeafFrontiers>;
+               LeafJoin, LeafRoster, LeafFrontiers, Ended>;
 
 // f.operator()<M>() for each.
 template <class F>

@@ -61,7 +61,7 @@ STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "start", "receive", "publish", "leaves", "."],
-    "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "delivery", "topics", "consensus",
+    "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "ended", "delivery", "topics", "consensus",
                      "directory", "leaves", "outbox", "fleet", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "keys", "inspect", ".", "api", "backup"],
     "node": ["format", "config", "health", "server", "http", "cli", "commands", "."],

@@ -28,7 +28,7 @@ Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, st
   if (::stat(folder.c_str(), &info) != 0)  // such as a symbolic link to a volume that is not mounted
     return Error{Errc::bad_config, "the store " + folder + " cannot be reached: " + std::strerror(errno)};
   auto opened = made->make();
-  if (opened) opened = made->recover();
+  if (opened) opened = read_stored_topics(folder, made->state_);
   if (opened) return made;
   if (opened.error().code != Errc::conflict)
     return Error{Errc::bad_config, opened.error().detail + "; run 'boato doctor' for repair advice"};
@@ -53,11 +53,11 @@ Result<void> HostStore::make() {
   return {};
 }
 
-Result<void> HostStore::recover() {
-  LogReader reader{folder_, nullptr};
+Result<void> read_stored_topics(const std::string& folder, std::vector<StoredTopic>& state) {
+  LogReader reader{folder, nullptr};
   const auto fail = [&](Errc why) {
     return Error{why,
-                 "the store " + folder_ + (why == Errc::conflict ? " has corrupt rows" : " cannot be read")};
+                 "the store " + folder + (why == Errc::conflict ? " has corrupt rows" : " cannot be read")};
   };
   const auto logs = reader.logs();
   if (!logs) return fail(logs.error());
@@ -67,8 +67,9 @@ Result<void> HostStore::recover() {
   if (!topics) return fail(topics.error());
   for (TopicContents& topic : *topics) {
     if (is_dropped(topic.path.log)) continue;
-    StoredTopic& stored = state_.emplace_back();
+    StoredTopic& stored = state.emplace_back();
     stored.topic = topic.path.topic;
+    stored.list_horizon = topic.list_horizon;
     if (const KeptLog* log = logs_by_name[topic.path.log]) {
       stored.genesis = log->meta.config;
       stored.promised = log->meta.promised;
@@ -85,7 +86,9 @@ Result<void> HostStore::recover() {
                                 stream.floor,
                                 stream.held,
                                 stream.above,
-                                joined_ranges(stream.faulty)});
+                                joined_ranges(stream.faulty),
+                                stream.listed,
+                                stream.listed_at});
   }
   return {};
 }

@@ -22,6 +22,9 @@
 
 namespace boato {
 
+// Reads what the core needs at a start.
+Result<void> read_stored_topics(const std::string& folder, std::vector<StoredTopic>& state);
+
 class HostStore {
  public:
   struct Read {
@@ -73,7 +76,6 @@ class HostStore {
   HostStore(std::string folder, std::uint64_t incarnation, Inbox& inbox)
       : folder_{std::move(folder)}, incarnation_{incarnation}, inbox_{inbox} {}
   Result<void> make();
-  Result<void> recover();
   void create(Time now);
   void fail(std::string why);
   void submit();

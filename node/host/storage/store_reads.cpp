@@ -24,7 +24,9 @@ class StoreRead {
     if (wish.window > 0) limits_.bytes_max = std::min<std::size_t>(limits_.bytes_max, wish.window);
   }
   HostStore::Read run() {
-    if (wish_.seeks_number())
+    if (wish_.ended)
+      ended();
+    else if (wish_.seeks_number())
       seek();
     else if (wish_.place > 0)
       arrived();
@@ -102,6 +104,10 @@ class StoreRead {
         read_.answer.expired.push_back({before + gone.before, span_of(gone)});
     for (StoredBatch& batch : slice.batches)
       if (!span || batch.first <= span->upto) read_.batches.push_back(std::move(batch.bytes));
+  }
+
+  void ended() {
+    if (auto list = reader_.ended(path_, *wish_.ended); has(list)) read_.answer.ended = std::move(*list);
   }
 
   void values() {

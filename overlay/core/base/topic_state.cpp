@@ -59,10 +59,55 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                                  record.contract.retain_for},
                 world.casts, rng.fork("multicast")} {
   multicast.set_first_waiting([this](StreamIndex stream) { return delivery.first_waiting(stream); });
+  if (lists_ended())
+    multicast.set_gate([this, crypto = world.self.crypto](const LinkInfo& from, const Arrived& arrived) {
+      return holds_back(*crypto, from, arrived);
+    });
   if (replication)
     multicast.judge().set_own_state([this] {
       return LossJudge::OwnState{replication->is_whole(), replication->settling.unsettled()};
     });
+}
+
+// The frontier of a sparse stream can move without a batch, so it does not show that the stream was looked
+// up.
+bool TopicState::may_have_forgotten(StreamTag stream) const {
+  if (stream == multicast.own_tag()) return false;
+  const auto index = streams.find(stream);
+  return index ? streams[*index].highest() == Seq{} || streams[*index].sparse()
+               : !streams.retired().find(stream);
+}
+
+bool TopicState::holds_back(const Crypto& crypto, const LinkInfo& from, const Arrived& arrived) {
+  const StreamKey key{arrived.batch.publisher, arrived.batch.incarnation};
+  if (multicast.mark_generation() == 0 || key.incarnation.raw() > multicast.mark()) return false;
+  const auto named = streams.find(key);
+  const StreamTag stream =
+      named ? streams[*named].tag() : wire::stream_tag(crypto, id, key.publisher, key.incarnation);
+  return may_have_forgotten(stream) &&
+         ended_state().gate.hold({stream, from, arrived.bytes,
+                                  replication->set.has(from.peer) && (from.flags & wire::flag_indexes) != 0,
+                                  arrived.hops > 0});
+}
+
+bool TopicState::doubts_any(Bytes entries) {
+  if (!lists_ended() || multicast.mark_generation() == 0) return false;
+  bool doubts = false;
+  HaveReader reader{entries};
+  for (HaveEntry entry; reader.next(entry);) {
+    const auto index = streams.find(entry.tag);
+    const bool is_wanted =
+        index ? streams[*index].frontier() < entry.upto : streams.find_heard(entry.tag) != nullptr;
+    if (is_wanted && may_have_forgotten(entry.tag)) doubts |= ended_state().gate.doubt(entry.tag);
+  }
+  return doubts;
+}
+
+Time TopicState::ended_deadline() const {
+  if (!lists_ended()) return never;
+  if (!ended) return streams.has_many() || multicast.mark_generation() > 0 ? Time{} : never;
+  const bool loads = replica() && !replication->holder->kept().requested().empty();
+  return std::min(ended->next_deadline(), loads ? ended->loading.read_from : never);
 }
 
 bool TopicState::has_all_announcements(Time now, std::uint64_t number) {
@@ -105,7 +150,7 @@ Time TopicState::replicas_deadline() const {
 Time TopicState::next_deadline() const {
   return std::min({roster_ ? roster_->next_deadline() : never, multicast.next_deadline(),
                    delivery.next_deadline(), interest.next_deadline(), retirement.next_deadline(),
-                   replicas_deadline(), readers.next_deadline(),
+                   ended_deadline(), replicas_deadline(), readers.next_deadline(),
                    ordering ? ordering->next_deadline() : never});
 }
 

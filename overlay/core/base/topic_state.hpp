@@ -8,6 +8,7 @@
 
 #include "overlay/core/base/core_config.hpp"
 #include "overlay/core/per_topic/delivery_progress.hpp"
+#include "overlay/core/per_topic/ended_state.hpp"
 #include "overlay/core/per_topic/ordering.hpp"
 #include "overlay/core/per_topic/own_interest.hpp"
 #include "overlay/core/per_topic/own_stream.hpp"
@@ -111,6 +112,11 @@ class TopicState {
   [[nodiscard]] std::vector<PeerId> awaited_peers() const;
   // This number changes whenever a frontier or the roster does.
   [[nodiscard]] std::uint64_t activity() const { return streams.version() + members().revision(); }
+  [[nodiscard]] bool lists_ended() const { return replication && on_disk() && !is_channel(); }
+  [[nodiscard]] Time ended_deadline() const;
+  EndedState& ended_state() { return ended ? *ended : ended.emplace(); }
+  // True: a gap up to one of these frontiers may cover delivered events. The call starts the lookup.
+  [[nodiscard]] bool doubts_any(Bytes entries);
   [[nodiscard]] Time replicas_deadline() const;
   [[nodiscard]] Time next_deadline() const;
   void check_invariants() const;
@@ -122,6 +128,9 @@ class TopicState {
   const Opening opening;
 
  private:
+  [[nodiscard]] bool may_have_forgotten(StreamTag stream) const;
+  [[nodiscard]] bool holds_back(const Crypto& crypto, const LinkInfo& from, const Arrived& arrived);
+
   // The constructors of the machines below use these members.
   Contract contract_;
   TopicState* const ordered_;
@@ -143,6 +152,7 @@ class TopicState {
   Outlets delivery;
   Owned<Replication> replication;  // null if the topic has no replicas
   Owned<Ordering> ordering;        // null if the topic has no voters; OrderChannels creates it
+  Owned<EndedState> ended;         // null until a disk topic has many streams
   TopicReaders readers;
   Owned<Telling> history_server;  // null unless this replica serves history; ReplicaManager creates it
   Multicast multicast;

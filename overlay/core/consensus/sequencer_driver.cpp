@@ -105,6 +105,9 @@ void SequencerDriver::step(Time now, TopicState& topic) {
 void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey& stream, Seq upto) {
   const StreamTag tag = peer_.stream_tag(topic.id, stream);
   Holder& holder = *topic.replication->holder;
+  if (!holder.kept().knows(tag, stream.incarnation)) return;
+  if (const KeptStream* ended = holder.kept().find(tag); ended && ended->is_listed() && ended->listed >= upto)
+    return topic.voter()->on_payload(now, stream, upto, peer_.fx);
   const KeptStream* kept = holder.kept().find(tag);
   // The voter runs again when the payload that is being written is synced.
   if (kept && kept->stored.frontier() < upto && upto <= kept->asked_upto && !kept->in_flight.empty() &&
@@ -132,6 +135,8 @@ void SequencerDriver::flush_voter(Time now, TopicState& topic) {
   voter.flush(now, peer_.fx);
   store_records(topic);
   const auto begun = voter.take_skipped();
+  // A snapshot makes the log drop the waiting streams below its horizon.
+  if (!begun.empty() && log.kept().list.end > 0) channels_.start_scan(now, topic);
   if (topic.transfers_state()) return;
   for (const auto& [key, last] : begun) {
     log.give_up(peer_.stream_tag(topic.id, key), key, last);

@@ -18,7 +18,10 @@ constexpr Duration report_interval = std::chrono::seconds{1};
 Seq committed_upto(const TopicState& topic, StreamTag stream) {
   if (!topic.replica()) return {};
   const KeptStream* kept = topic.replication->holder->kept().find(stream);
-  return kept ? topic.voter()->log().decided(kept->key) : Seq{};
+  if (!topic.replication->holder->kept().knows(stream) || !kept) return {};
+  // A stream that has expired or is over can be listed without a commit.
+  const OrderLog& log = topic.voter()->log();
+  return std::max(log.decided(kept->key), kept->expired() || log.is_over(kept->key) ? Seq{} : kept->listed);
 }
 
 }  // namespace

@@ -4,6 +4,8 @@
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/dispatch/joined_history.hpp"
+#include "overlay/core/ended/ended_streams.hpp"
+#include "overlay/core/ended/waiting_requests.hpp"
 #include "overlay/core/links/relay_driver.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/wire/batch_chain.hpp"
@@ -56,7 +58,7 @@ bool is_anycast_offer(const PeerContext& peer, const LinkInfo& from, Bytes bytes
 bool is_loopback_kind(wire::Kind kind) {
   return (kind >= wire::Kind::past_ask && kind <= wire::Kind::cursor_tell) || kind == wire::Kind::nominate ||
          kind == wire::Kind::nominated || kind == wire::Kind::trimmed || kind == wire::Kind::vote_request ||
-         kind == wire::Kind::vote_reply;
+         kind == wire::Kind::vote_reply || kind == wire::Kind::ended;
 }
 
 }  // namespace
@@ -202,6 +204,11 @@ void FrameRouter::to_multicast(Incoming& f) {
       if (m.early) send_abstention(f.from, m.topic, SingleHaveEntry{{}, {}, {}}.bytes(), peer_.fx);
     return;
   }
+  // Repair asks again after the lookup.
+  if constexpr (std::is_same_v<M, wire::Expired>)
+    if (topic->doubts_any(m.streams)) return;
+  if constexpr (std::is_same_v<M, wire::Vouched>)
+    if (m.to == ring_place(peer_.self.id) && topic->doubts_any(m.wanted)) return;
   if constexpr (std::is_same_v<M, wire::StartTell>) {
     topic->multicast.on(f.now, f.from, m, peer_.fx, [&](const StartPositions::Start& start) {
       if (start.is_owed) return topic->delivery.owe(start.stream, start.upto, peer_.fx);
@@ -290,8 +297,10 @@ void FrameRouter::on_past_give(Incoming& f) {
 
 // A replica's catch-up also fills the holes of its subscribers, so that no event is fetched twice.
 void FrameRouter::on_given_batch(const Incoming& f, const wire::PastGive& m, const EventRef& body) {
-  TopicState* topic = wire::is_catch_up_reader(m.reader) ? topics_.edit(m.topic) : nullptr;
-  if (!topic || !topic->replica() || !topic->role.joined()) return history_.on(f.now, f.from, m, body);
+  const bool is_missed = m.reader == wire::missed_streams_reader;
+  TopicState* topic = is_missed || wire::is_catch_up_reader(m.reader) ? topics_.edit(m.topic) : nullptr;
+  if (!topic || !(is_missed || topic->replica()) || !topic->role.joined())
+    return history_.on(f.now, f.from, m, body);
   if (const auto batch = wire::parse_header(body.bytes());
       batch &&
       is_new_to_repair(*topic, peer_.stream_tag(topic->id, {batch->publisher, batch->incarnation}),
@@ -367,8 +376,33 @@ void FrameRouter::on_vouch(Incoming& f) {
   topic->multicast.on(f.now, f.from, m, entry.empty() ? EventRef{} : peer_.body_of(f.frame, f.in), peer_.fx);
 }
 
+void FrameRouter::on_ended(Incoming& f) {
+  wire::Ended m;
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  TopicState* topic = topics_.edit(m.topic);
+  if (!topic || !topic->lists_ended()) return peer_.drop_unknown_topic(f.from, m.topic);
+  for (const StreamGate::Batch& batch : EndedStreams{f.now, peer_, *topic}.on(f.from, m))
+    if (topic->role.joined())
+      on_batch(f.now, batch.from, *topic,
+               topic->multicast.on(f.now, batch.from, wire::Repair{m.topic, false}, batch.bytes, peer_.fx));
+}
+
+void FrameRouter::on_list_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer) {
+  if (!topic.lists_ended()) return;
+  topics_.schedule_sequencer(topic);
+  for (const EndedState::Request& request : EndedStreams{now, peer_, topic}.on_read(wish, answer)) {
+    const LinkInfo* link = request.from.id == LinkId{} ? &request.from : peer_.links.find(request.from.id);
+    if (!link) continue;
+    const LinkInfo from = *link;
+    const Frame frame{request.bytes, request.body, false};
+    Incoming incoming{now, from, frame, wire::Cursor{frame.bytes}};
+    if (wire::Kind kind{}; wire::open_frame(incoming.in, kind, incoming.fields)) dispatch(kind, incoming);
+  }
+}
+
 void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
   using wire::Kind;
+  if (names_streams(kind) && waits_for_streams(f.now, peer_, topics_, f.from, f.frame)) return;
   switch (kind) {
     case Kind::cast: return on_cast<wire::Cast>(f);
     case Kind::cast_to: return on_cast<wire::CastTo>(f);
@@ -401,6 +435,7 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::start_tell: return to_multicast<wire::StartTell>(f);
     case Kind::expired: return to_multicast<wire::Expired>(f);
     case Kind::retired: return to_multicast<wire::Retired>(f);
+    case Kind::ended: return on_ended(f);
     case Kind::no_room: return to<wire::NoRoom>(refusals_, f);
     case Kind::received: return to<wire::Received>(cache_trimmer_, f);
     case Kind::stable: return to<wire::Stable>(cache_trimmer_, f);

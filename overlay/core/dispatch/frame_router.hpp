@@ -71,6 +71,8 @@ class FrameRouter {
   // Routes the messages that this peer has sent to itself, such as those of a replica that reads its own
   // store.
   void route_loopback(Time now);
+  // The store has read a part of the list of ended streams, for which requests may wait.
+  void on_list_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer);
 
   // Only a limited number of repairs is processed in one loop iteration. The others wait here.
   [[nodiscard]] const WaitingRepairs& repairs() const { return repairs_; }
@@ -108,6 +110,7 @@ class FrameRouter {
   template <class M>
   void on_taken(Incoming& f);
   void on_vouch(Incoming& f);
+  void on_ended(Incoming& f);
   void on_past_give(Incoming& f);
   void on_given_batch(const Incoming& f, const wire::PastGive& m, const EventRef& body);
   void on_repair(Time now, const LinkInfo& from, const wire::Repair& message, const EventRef& batch);

@@ -4,9 +4,31 @@
 #include "overlay/core/access/access_checks.hpp"
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/ended/ended_streams.hpp"
 #include "overlay/past/spans.hpp"
 
 namespace boato {
+
+namespace {
+
+bool lacks_list(const TopicState& topic) {
+  return topic.lists_ended() && topic.history_server && topic.history_server->transfer &&
+         topic.history_server->transfer->lacks_list();
+}
+
+// A copy in the order of arrival meets listed streams before their entries. Fetching them later would change
+// that order.
+void want_unlisted(Time now, const PeerContext& peer, const LinkInfo& from, TopicState& topic, Bytes bytes) {
+  const auto batch = wire::parse_header(bytes);
+  const TopicRecord* record = peer.directory.find(topic.tag);
+  if (!batch || !record || !record->had(from.peer)) return;
+  const StreamKey key{batch->publisher, batch->incarnation};
+  // Half of the room stays for the entries that come first.
+  if (2 * topic.replication->holder->kept().size() < peer.config.replication.holder.streams_max)
+    topic.replication->catch_up->want(now, peer.stream_tag(topic.id, key), key, batch->last());
+}
+
+}  // namespace
 
 TopicState* HistoryRouter::find_open(const LinkInfo& from, TopicTag tag) {
   TopicState* topic = topics_.edit(tag);
@@ -105,6 +127,9 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& mes
   if (topic->history_server && topic->history_server->transfer &&
       !topic->history_server->transfer->on(now, from, message))
     peer_.reject_malformed(from);
+  if (lacks_list(*topic) && message.place > 0 &&
+      std::ranges::count(topic->history_server->transfer->sources(), from.peer) > 0)
+    EndedStreams{now, peer_, *topic}.on_witness(message.place - 1);
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body) {
@@ -112,6 +137,7 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastGive& mes
   if (topic) topic->application_topic().received.count(from, body.size());
   if (topic && !admit_batch(now, peer_, from, *topic, body.bytes(), BatchRoute::stored)) return;
   if (!wire::is_catch_up_reader(message.reader)) return route_answer(now, from, message, body);
+  if (topic && lacks_list(*topic)) want_unlisted(now, peer_, from, *topic, body.bytes());
   if (topic && topic->replica() && !topic->replication->catch_up->on(now, from, message, body, peer_.fx))
     peer_.reject_malformed(from);
 }

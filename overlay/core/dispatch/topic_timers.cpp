@@ -2,6 +2,7 @@
 #include "overlay/core/dispatch/topic_timers.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/ended/ended_streams.hpp"
 
 namespace boato {
 
@@ -32,6 +33,7 @@ void TopicTimers::run(Time now, TopicState& topic, bool repairs_waiting) {
   for (const Puller::Lost& lost : lost_)
     if (topic.replica() && lost.key != StreamKey{})
       topic.replication->catch_up->want(now, topic.streams[lost.stream].tag(), lost.key, lost.range.last);
+  if (topic.ended_deadline() <= now) EndedStreams{now, peer_, topic}.on_deadline();
   delivery_.apply_skips(now, topic);
   retirer_.on_deadline(now, topic, replicas_.disk_journal());
   if (topic.interest.next_deadline() <= now) rosters_.announce_interest(now, topic);

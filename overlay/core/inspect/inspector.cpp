@@ -11,6 +11,7 @@ namespace {
 // Adds every stream of a replica's store, including streams that are no longer open.
 void describe_stored_streams(const TopicState& topic, const ViewQuestion& question, PeerView& view) {
   view.configuration = topic.lacks_evidence() ? 0 : topic.replication->number;
+  view.kept += topic.replication->holder->kept().list.unloaded_events;
   for (const KeptStream& kept : topic.replication->holder->kept().all()) {
     const auto stream = topic.streams.find(kept.tag);
     const Seq newest = std::max(stream ? topic.streams[*stream].highest() : Seq{}, kept.stored.highest());
@@ -75,9 +76,9 @@ void describe_replication(Time now, const TopicState& topic, TopicView& view) {
   view.replicas.assign(r.set.voters().begin(), r.set.voters().end());
   view.replicas_reachable = r.links.reachable();
   view.keeps = topic.replica();
+  if (view.keeps) view.kept_events = r.holder->kept().events();
   if (view.keeps)
     for (const KeptStream& s : r.holder->kept().all()) {
-      view.kept_events += s.stored.frontier().raw() - std::min(s.floor, s.stored.frontier()).raw();
       const auto stream = topic.streams.find(s.tag);
       const Seq whole = std::max(s.stored.frontier(), s.floor);
       if (stream) view.kept_behind += std::max(topic.streams[*stream].highest(), whole).raw() - whole.raw();
@@ -172,7 +173,8 @@ void Inspector::describe_outcome(const TopicState& topic, const ViewQuestion& qu
   const StreamTag tag = peer_.stream_tag(topic.id, question.stream);
   if (topic.replica()) {
     const KeptStream* kept = topic.replication->holder->kept().find(tag);
-    view_.configuration = topic.replication->number;
+    if (topic.replication->holder->kept().knows(tag, question.stream.incarnation))
+      view_.configuration = topic.replication->number;
     view_.kept = kept && question.seq > kept->floor && kept->stored.accounted(question.seq) ? 1 : 0;
   }
   if (!topic.uses.delivers()) return;

@@ -18,6 +18,9 @@ void check_topic_limits(const PeerContext& peer, const TopicState& topic, TightL
   if (!topic.replica()) return;
   limits.check("streams with retained events", topic.replication->holder->kept().size(),
                config.replication.holder.streams_max, topic.name);
+  if (const ListSummary& list = topic.replication->holder->kept().list; list.first > 0 && !topic.ordering)
+    limits.check("streams that a history subscription can read", entries_between(list.first, list.end),
+                 config.past.streams_max, topic.name);
   if (const OrderVoter* voter = topic.voter(); voter && voter->log().crowded())
     limits.check("streams in the log of the voters", voter->log().streams(), ordered_streams_max(peer, topic),
                  topic.name);

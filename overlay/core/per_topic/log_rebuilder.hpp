@@ -45,10 +45,11 @@ class LogRebuilder {
         newest_.lsn, 0, {}, newest_.end(), {newest_.generation, 1, {{0, self.id, self.incarnation}}}, {}};
     for (const KeptStream& kept : events.all()) {
       const auto at = numbered_.find(kept.tag);
-      const Seq last = std::max(kept.floor, at == numbered_.end() ? Seq{} : at->second);
+      const Seq last = std::max({kept.floor, kept.listed, at == numbered_.end() ? Seq{} : at->second});
       if (last > Seq{}) state.streams.emplace_back(kept.key, last);
     }
     std::ranges::sort(state.streams);
+    state.horizon = events.list.horizon;
     return state;
   }
 

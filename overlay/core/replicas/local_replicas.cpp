@@ -56,10 +56,7 @@ std::vector<PeerId> LocalReplicas::possibly_running(TopicTag tag) const {
 std::uint64_t LocalReplicas::events_on_disk(TopicTag tag) const {
   const TopicState* topic = topics_.find(tag);
   if (!topic || !topic->replica() || !topic->on_disk()) return 0;
-  std::uint64_t events = 0;
-  for (const KeptStream& kept : topic->replication->holder->kept().all())
-    events += kept.stored.frontier().raw() - std::min(kept.floor, kept.stored.frontier()).raw();
-  return events;
+  return topic->replication->holder->kept().events();
 }
 
 void LocalReplicas::read(TopicTag tag, const StreamSpan& span, ReaderId as) {

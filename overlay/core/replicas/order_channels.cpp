@@ -165,6 +165,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   Ordering& o = *topic.ordering;
   SequencerConfig config = peer_.config.sequencer;
   config.disk = topic.on_disk();
+  if (config.disk) config.streams_max = std::min(config.streams_max, 2 * config.disk_streams_kept);
   const auto create = [&] {
     o.start_voter(config, topic.replication->set, peer_.self, peer_.links, topic.tag, peer_.rng.fork("order"),
                   topic.replication->number);
@@ -214,6 +215,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
   review_log_creation(topic);
   // The topic's record may have a newer configuration than the voter's log.
   o.voter()->propose_voters(now, topic.replication->number, topic.replication->set, true);
+  report_listed(now, topic);
   start_scan(now, topic);
   report_stored(now, topic);
   topics_.schedule_sequencer(topic);
@@ -250,27 +252,50 @@ void OrderChannels::on_announcements(Time now, TopicState& topic, const ReadAnsw
 
 void OrderChannels::report_stored(Time now, TopicState& topic) {
   if (topic.ordering->scan.running()) return;
-  topic.replication->holder->take_risen([&](const StreamKey& stream, SeqRange held,
-                                            std::span<const wire::Condition> conditions) {
-    // A retired stream has had its numbers. Only a running publisher continues it, behind the expired
-    // events.
-    if (topic.voter()->log().may_be_retired(stream)) {
-      if (!publisher_may_send(topic.members(), peer_.links, stream)) return;
-      const KeptStream* kept = topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream));
-      held.first = std::max(held.first, next(kept->floor));
-      if (held.first > held.last) return;
+  Replication& r = *topic.replication;
+  const OrderLog& log = topic.voter()->log();
+  const auto report = [&](const StreamKey& stream, SeqRange held,
+                          std::span<const wire::Condition> conditions) {
+    const auto stored = [&]() -> const KeptStream& {
+      return *r.holder->kept().find(peer_.stream_tag(topic.id, stream));
+    };
+    const bool has_list = r.holder->kept().list.end > 0;
+    // The list of ended streams says which events of a forgotten stream have had their numbers.
+    if (has_list && log.numbered(stream) == Seq{}) held.first = std::max(held.first, next(stored().listed));
+    // Without a list, only a running publisher continues a retired stream, behind the expired events.
+    if (log.may_be_retired(stream)) {
+      if (!has_list && !publisher_may_send(topic.members(), peer_.links, stream)) return;
+      held.first = std::max(held.first, next(stored().floor));
     }
+    if (held.first > held.last) return;
+    while (!conditions.empty() && conditions.front().seq < held.first) conditions = conditions.subspan(1);
     // A voter that has lost the log must not number trimmed events again.
-    if (topic.contract().hold == Hold::checkpoint)
-      held.first =
-          std::max(held.first,
-                   next(topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream))->floor));
+    if (topic.contract().hold == Hold::checkpoint) held.first = std::max(held.first, next(stored().floor));
     topic.voter()->on_payload(now, stream, held, peer_.fx, conditions);
     if (topic.transfers_state()) return;
     // The events may have expired before this voter started.
-    const KeptStream& stored = *topic.replication->holder->kept().find(peer_.stream_tag(topic.id, stream));
-    if (stored.floor >= stored.begins) topic.voter()->on_evicted(stream, stored.floor);
+    if (const KeptStream& kept = stored(); kept.floor >= kept.begins)
+      topic.voter()->on_evicted(stream, kept.floor);
+  };
+  const bool may_lack_entries = topic.on_disk() && !(r.is_whole() && r.set.has(peer_.self.id));
+  // A refill holds back thousands of streams, which each call would visit.
+  if (may_lack_entries && topic.history_server->transfer && topic.history_server->transfer->lacks_list())
+    return;
+  r.holder->take_risen(report, [&](const KeptStream& kept) {
+    return !kept.is_loading && (!may_lack_entries || kept.is_listed() || !log.may_be_retired(kept.key));
   });
+}
+
+// A voter must not seem to have less than it has acknowledged, so it cannot wait until listed streams are
+// loaded.
+void OrderChannels::report_listed(Time now, TopicState& topic) {
+  const KeptStreams& kept = topic.replication->holder->kept();
+  const OrderLog& log = topic.voter()->log();
+  for (std::uint64_t lsn = log.whole() + 1; kept.list.end > 0 && lsn <= log.committed(); ++lsn)
+    if (const Entry entry = log.entry(lsn); entry.kind == EntryKind::run &&
+                                            entry.stream.incarnation <= kept.list.horizon &&
+                                            !kept.find(peer_.stream_tag(topic.id, entry.stream)))
+      topic.voter()->on_payload(now, entry.stream, Seq{entry.first.raw() + entry.count - 1}, peer_.fx);
 }
 
 // The condition of an event (wire/condition.hpp) is in its batch. A starting voter therefore reads the stored
@@ -280,7 +305,7 @@ void OrderChannels::start_scan(Time now, TopicState& topic) {
   const KeptStreams& stored = topic.replication->holder->kept();
   std::vector<StreamSpan> unread;
   for (const KeptStream& kept : stored.all()) {
-    const Seq from = std::max(o.voter()->log().numbered(kept.key), kept.floor);
+    const Seq from = std::max({o.voter()->log().numbered(kept.key), kept.floor, kept.listed});
     if (from < kept.stored.highest() && !o.voter()->log().is_over(kept.key))
       unread.push_back({kept.key.publisher, kept.key.incarnation, from, kept.stored.highest()});
   }

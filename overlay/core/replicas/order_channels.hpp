@@ -47,6 +47,8 @@ class OrderChannels {
   void on_announcements(Time now, TopicState& topic, const ReadAnswer& answer);
   // Reports newly stored events to the voter. They are withheld while a scan runs.
   void report_stored(Time now, TopicState& topic);
+  // Reports again all stored events that have no sequence number.
+  void start_scan(Time now, TopicState& topic);
 
   void request_scan(TopicState& topic);
   void on_scanned(Time now, TopicState& topic, const StreamSpan& requested, const ReadAnswer& answer);
@@ -55,7 +57,7 @@ class OrderChannels {
   // A nonempty `promise` is the record from which the voter starts, in place of its journal.
   void start_voter(Time now, TopicState& topic, const TopicRecord& record,
                    std::vector<std::byte> promise = {});
-  void start_scan(Time now, TopicState& topic);
+  void report_listed(Time now, TopicState& topic);
 
   PeerContext& peer_;
   TopicTable& topics_;

@@ -126,6 +126,7 @@ void ReplicaManager::delete_log(TopicState& topic) {
   storage_.forget_recovered(topic.id);
   topic.multicast.set_kept(nullptr);
   topic.history_server.reset();
+  topic.ended.reset();
   r.succession.reset();
   r.catch_up.reset();
   r.holder.reset();
@@ -236,6 +237,8 @@ void ReplicaManager::apply_contract(Time now, TopicState& topic, const TopicReco
 void ReplicaManager::restore(Time now, TopicState& topic, const StoredTopic& stored) {
   for (const DurableCursor& cursor : stored.cursors) topic.history_server->cursors.recover(now, cursor);
   StreamRetirer{peer_}.restore(now, topic, stored.streams);
+  topic.replication->holder->recover_list(stored.list_horizon);
+  topic.multicast.raise_mark({topic.replication->holder->kept().list.end, stored.list_horizon.raw()});
   for (const StoredStream& stream : stored.streams)
     if (!stream.damaged.empty())
       topic.replication->catch_up->on_damage(now, peer_.stream_tag(topic.id, stream.key), stream.damaged);
@@ -305,6 +308,7 @@ void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
   r.catch_up->set_former_replicas({});
   if (std::exchange(r.whole, r.number) == r.number) return topic.history_server->transfer.reset();
   if (std::exchange(r.lost, false)) resume_acknowledging(topic);
+  if (topic.ended) topics_.schedule_sequencer(topic);
   topic.history_server->transfer.reset();
   save_record(topic, peer_.directory.find(topic.tag));
 }

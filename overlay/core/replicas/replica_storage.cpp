@@ -216,7 +216,7 @@ void ReplicaStorage::on_deadline(Time now) {
 void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) {
   std::vector<TopicState*> advanced;
   const auto on_write = [&](const Journal::Asked& write, std::optional<Refusal> refused) {
-    if (write.stream == StreamTag{} && write.order == 0 && write.word == 0)
+    if (write.stream == StreamTag{} && write.order == 0 && write.word == 0 && !write.is_list)
       return outbox_written_(now, write, refused.has_value());
     const TopicState* found = topics_.find(write.topic);
     if (!found || !found->replica()) return;
@@ -225,6 +225,10 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
       return;
     }
     TopicState* const topic = &topics_.edit(*found);
+    if (write.is_list) {
+      if (write.log == topic->replication->holder->log()) topic->replication->holder->on_listed(!refused);
+      return;
+    }
     if (write.word > 0) return topic->replication->succession->on_saved(write.word, !refused, peer_.fx);
     topic->replication->holder->on_stored(now, write, refused);
     if (OrderVoter* voter = topic->voter()) voter->set_can_store(now, refused != Refusal::disk_full);
@@ -239,9 +243,12 @@ void ReplicaStorage::apply(Time now, Journal& journal, const Persisted& answer) 
   journal.on_persisted(answer, on_write, on_cursor);
   apply_retention(now, answer);
   for (const StreamDamage& damage : answer.damage)
-    if (TopicState* topic = topics_.edit(tag_of(damage.topic)); topic && topic->replica())
-      topic->replication->catch_up->on_damage(
-          now, peer_.stream_tag(damage.topic, {damage.publisher, damage.incarnation}), damage.events);
+    if (TopicState* topic = topics_.edit(tag_of(damage.topic)); topic && topic->replica()) {
+      const StreamKey key{damage.publisher, damage.incarnation};
+      const StreamTag tag = peer_.stream_tag(damage.topic, key);
+      if (Holder& log = *topic->replication->holder; log.kept().knows(tag) || log.add_stream(tag, key))
+        topic->replication->catch_up->on_damage(now, tag, damage.events);
+    }
   journal.on_answer(now, answer);
   for (TopicState* topic : advanced) {
     count_own_copy(*topic);

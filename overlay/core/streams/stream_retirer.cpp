@@ -37,6 +37,19 @@ bool has_legacy_voter(const TopicState& topic) {
          std::ranges::any_of(roster.gone(), [&](const Gone& gone) { return is_legacy_voter(*gone.last); });
 }
 
+// The list of ended streams needs the present release at all storage nodes.
+bool uses_list(const PeerContext& peer, const TopicState& topic) {
+  const auto is_earlier = [](const auto& node) {
+    return node.second.is_storage_node() && (node.second.flags & wire::flag_indexes) == 0;
+  };
+  const auto is_earlier_replica = [](const RingMember& member) {
+    return (member.record->flags & (wire::flag_replica | wire::flag_indexes)) == wire::flag_replica;
+  };
+  return topic.lists_ended() && (topic.replication->holder->kept().list.end > 0 ||
+                                 (std::ranges::none_of(peer.nodes.all(), is_earlier) &&
+                                  std::ranges::none_of(topic.members().all(), is_earlier_replica)));
+}
+
 const KeptStream* kept_stream(const TopicState& topic, StreamTag tag) {
   return topic.replica() ? topic.replication->holder->kept().find(tag) : nullptr;
 }
@@ -97,7 +110,7 @@ bool StreamRetirer::is_cached(const TopicState& topic, StreamIndex stream) const
 
 bool StreamRetirer::has_expired(const TopicState& topic, StreamIndex stream) const {
   const KeptStream* kept = kept_stream(topic, topic.streams[stream].tag());
-  return (!kept || kept->expired()) && !is_cached(topic, stream);
+  return (!kept || kept->expired() || kept->is_listed()) && !is_cached(topic, stream);
 }
 
 // After this time other members have normally dropped the same events from their caches.
@@ -116,6 +129,9 @@ bool StreamRetirer::retire(Time now, TopicState& topic, StreamIndex stream) cons
 // The store remembers every stream that it ever had. Most expired ones therefore start as tombstones.
 void StreamRetirer::restore(Time now, TopicState& topic, std::span<const StoredStream> stored) {
   const auto expired = [](const StoredStream& s) { return s.upto <= s.floor && s.above.empty(); };
+  const auto is_listed = [](const StoredStream& s) {
+    return s.listed_at > 0 && s.upto == s.listed && s.above.empty();
+  };
   std::vector<std::pair<StreamTag, const StoredStream*>> streams;
   streams.reserve(stored.size());
   for (const StoredStream& s : stored) streams.emplace_back(peer_.stream_tag(topic.id, s.key), &s);
@@ -129,6 +145,7 @@ void StreamRetirer::restore(Time now, TopicState& topic, std::span<const StoredS
   std::size_t expired_left = peer_.config.streams.expired_kept;
   Fresh fresh;
   for (const auto& [tag, stream] : newest_first) {
+    if (is_listed(*stream)) continue;
     if (expired(*stream) && expired_left-- == 0) break;
     const auto place = topic.streams.find_or_add(now, stream->key);
     if (place.found == StreamSet::Found::full) break;
@@ -138,8 +155,25 @@ void StreamRetirer::restore(Time now, TopicState& topic, std::span<const StoredS
   }
   for (const auto& [tag, stream] : streams)
     if (!topic.streams.find(tag))
-      topic.streams.add_tombstone({tag, std::max(stream->floor, stream->upto), stream->key.incarnation, now});
+      topic.streams.add_tombstone({tag, std::max(stream->floor, stream->upto),
+                                   is_listed(*stream) ? Incarnation{} : stream->key.incarnation, now});
   schedule(now, topic);
+}
+
+// The list answers for the stream once its tombstone is gone, so that tombstone must not raise the horizon.
+void StreamRetirer::retire_listed(Time now, TopicState& topic, const EndedEntry& entry) {
+  StreamSet& streams = topic.streams;
+  if (entry.tag == topic.multicast.own_tag()) return;
+  if (const auto index = streams.find(entry.tag);
+      index && (streams[*index].frontier() != entry.last || !FinishedCheck{peer_, topic}(*index) ||
+                !retire(now, topic, *index)))
+    return;
+  if (const Tombstone* later = streams.retired().find(entry.tag); later && later->frontier > entry.last)
+    return;
+  static_cast<void>(streams.retired().take(entry.tag));
+  streams.add_tombstone({entry.tag, entry.last, {}, now});
+  if (const StreamSet::Heard* heard = streams.find_heard(entry.tag); heard && heard->upto <= entry.last)
+    streams.take_heard(entry.tag);
 }
 
 void StreamRetirer::make_room(Time now, TopicState& topic) {
@@ -192,7 +226,7 @@ void StreamRetirer::on_deadline(Time now, TopicState& topic, Journal& disk) {
   if (topic.retirement.take_search(now)) {
     if (!has_legacy_member(topic)) retire_expired(now, topic);
     prune_tombstones(now, topic);
-    if (topic.replica()) prune_replica(now, topic, disk);
+    if (topic.replica() && !uses_list(peer_, topic)) prune_replica(now, topic, disk);
   }
   schedule(now, topic);
 }

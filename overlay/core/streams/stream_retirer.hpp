@@ -25,6 +25,8 @@ class StreamRetirer {
   void on_events(Time now, TopicState& topic, const PeerId& publisher);
   // Call after streams may have been added.
   void schedule(Time now, TopicState& topic) const;
+  // This member is done with the events of an entry in the list of ended streams.
+  void retire_listed(Time now, TopicState& topic, const EndedEntry& entry);
   void on_deadline(Time now, TopicState& topic, Journal& disk);
   void on(Time now, const LinkInfo& from, TopicState& topic, const wire::Retired& message);
 

@@ -18,11 +18,12 @@ constexpr Duration opener_join_within = std::chrono::seconds{2};
 
 // The sender of these frames waits for this replica. A new link causes other frames for every idle topic.
 // The first field of each is its topic.
-constexpr std::array urgent_kinds{
-    wire::Kind::cast,        wire::Kind::cast_to,  wire::Kind::pull,           wire::Kind::start_ask,
-    wire::Kind::roster_join, wire::Kind::order,    wire::Kind::order_snapshot, wire::Kind::grant_turn,
-    wire::Kind::nominate,    wire::Kind::past_ask, wire::Kind::past_read,      wire::Kind::cursor_ask,
-    wire::Kind::direct,      wire::Kind::canvass,  wire::Kind::prepare,        wire::Kind::leaf_join};
+constexpr std::array urgent_kinds{wire::Kind::cast,           wire::Kind::cast_to,     wire::Kind::pull,
+                                  wire::Kind::start_ask,      wire::Kind::roster_join, wire::Kind::order,
+                                  wire::Kind::order_snapshot, wire::Kind::grant_turn,  wire::Kind::nominate,
+                                  wire::Kind::past_ask,       wire::Kind::past_read,   wire::Kind::cursor_ask,
+                                  wire::Kind::direct,         wire::Kind::canvass,     wire::Kind::prepare,
+                                  wire::Kind::leaf_join,      wire::Kind::ended};
 
 }  // namespace
 

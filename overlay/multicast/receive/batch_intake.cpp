@@ -29,6 +29,7 @@ BatchIntake::Outcome BatchIntake::receive(Time now, const LinkInfo& from, const 
   }
   if (!participation_.receiving()) return drop(DropReason::unwanted, fx);
   if (hops == 0 && may_be_retired()) return drop(DropReason::stale, fx);
+  if (gate_ && gate_(from, current_)) return Outcome::dropped;
   const StreamSet::Place place = context_.streams.find_or_add(now, {batch.publisher, batch.incarnation});
   if (place.found == StreamSet::Found::full) return drop_at_stream_limit(fx);
 

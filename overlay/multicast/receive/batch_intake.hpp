@@ -13,6 +13,7 @@
 #include "overlay/multicast/selective/voucher.hpp"
 
 #include <cstdint>
+#include <functional>
 
 namespace boato {
 
@@ -58,6 +59,10 @@ class BatchIntake {
   [[nodiscard]] const Arrived* add_own(Time now, const wire::BatchView& batch, const EventRef& bytes,
                                        Effects& fx);
 
+  // A batch for which the gate returns true is only forwarded. The gate passes it in again later.
+  using Gate = std::function<bool(const LinkInfo&, const Arrived&)>;
+  void set_gate(Gate gate) { gate_ = std::move(gate); }
+
   [[nodiscard]] const Arrived& current() const { return current_; }
   // The current batch, new or not, if it belongs to a stream of the stream set.
   [[nodiscard]] const Arrived* last_received() const { return has_stream_ ? &current_ : nullptr; }
@@ -92,6 +97,7 @@ class BatchIntake {
   SparseStreams& sparse_;
   Arrived current_;
   Trust trust_{};
+  Gate gate_;
   CacheId cache_id_;  // It is set if the current batch is fresh.
   bool has_stream_ = false;
   PeerId last_refused_publisher_;  // The notice `streams_full` is not repeated for it.

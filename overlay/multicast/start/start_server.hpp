@@ -18,7 +18,8 @@
 namespace boato {
 
 // A value that joiners get with their start positions. The multicast keeps the greatest and does not
-// interpret it. An ordered topic uses it for the newest sequence number.
+// interpret it. An order channel uses it for the newest sequence number. A disk topic uses it for
+// the position and the horizon in its list of ended streams.
 struct StartMark {
   std::uint64_t generation = 0, number = 0;
   auto operator<=>(const StartMark&) const = default;

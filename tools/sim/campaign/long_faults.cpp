@@ -109,6 +109,7 @@ class FaultDrawer {
 Scenario with_long_faults(Scenario scenario, std::uint64_t seed) {
   scenario.long_faults = true;
   scenario.check_every = 256;
+  scenario.few_streams = Rng{seed}.fork("few streams").chance(0.7);
   FaultDrawer drawer{scenario, Rng{seed}.fork("long faults")};
   drawer.stretch_faults();
   drawer.add_overlapping_faults();

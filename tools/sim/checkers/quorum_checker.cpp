@@ -21,7 +21,11 @@ Seq QuorumChecker::ever_held(const SimTopic& topic, const PeerId& voter, const S
   const auto it = held_at_end_.find({topic.index, voter, stream});
   const Seq earlier = it == held_at_end_.end() ? Seq{} : it->second;
   const SimPeer* peer = cluster_.peers.find_running(voter);
-  return peer ? std::max(earlier, peer->core().kept_upto(topic.tag, stream)) : earlier;
+  if (!peer) return earlier;
+  const Disk* disk = cluster_.disks.find(peer->index());
+  const TopicRecord* record = peer->core().directory().find(topic.tag);
+  return std::max({earlier, peer->core().kept_upto(topic.tag, stream),
+                   disk && record ? disk->held_of_listed(record->id, stream) : Seq{}});
 }
 
 std::size_t QuorumChecker::count_holders(const SimTopic& topic, const TopicRecord& record,

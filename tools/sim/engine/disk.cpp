@@ -8,6 +8,10 @@
 namespace boato::sim {
 namespace {
 constexpr std::size_t read_bytes_max = std::size_t{256} << 10;
+
+bool names(const EndedEntry& entry, const StreamKey& key) {
+  return StreamKey{entry.publisher, entry.incarnation} == key;
+}
 }  // namespace
 
 // False: other bytes are held under these numbers.
@@ -45,11 +49,18 @@ Persisted Disk::commit() {
       topics_.erase(slots_[drop->log]);
       metas_.erase(slots_[drop->log]);
     }
-    if (const auto* forget = std::get_if<ForgetStream>(&op))
-      std::erase_if(topics_[forget->topic].streams, [&](const auto& stream) {
-        return stream.first == StreamKey{forget->publisher, forget->incarnation} &&
-               stream.second.batches.empty();
-      });
+    if (const auto* forget = std::get_if<ForgetStream>(&op)) {
+      Topic& topic = topics_[forget->topic];
+      if (const StreamKey key{forget->publisher, forget->incarnation}; topic.streams[key].batches.empty()) {
+        topic.streams.erase(key);
+        std::erase_if(topic.ended, [&](const auto& entry) { return names(entry.second, key); });
+      }
+    }
+    if (const auto* list = std::get_if<ListEnded>(&op))
+      for (const EndedEntry& entry : list->entries) {
+        topics_[list->topic].streams.try_emplace({entry.publisher, entry.incarnation});
+        topics_[list->topic].ended[entry.position] = entry;
+      }
     if (const auto* hold = std::get_if<HoldFrom>(&op)) topics_[hold->topic].hold = *hold;
     if (const auto* raise = std::get_if<RaiseFloor>(&op)) {
       Stream& stream = topics_[raise->topic].streams[{raise->publisher, raise->incarnation}];
@@ -129,6 +140,40 @@ void Disk::wipe(Time now) {
   waiting_.clear();
 }
 
+StoredStream Disk::Stream::state(const StreamKey& key) const {
+  boato::Stream numbers;
+  numbers.skip(floor);
+  Fresh fresh;
+  for (const auto& [first, batch] : batches) numbers.account({first, batch.last}, fresh);
+  const auto above = numbers.above().ranges();
+  return {key, floor, numbers.frontier(), {above.begin(), above.end()}};
+}
+
+EndedAnswer Disk::Topic::read(const EndedQuery& query) const {
+  EndedAnswer answer{{}, ended.empty() ? 0 : ended.begin()->first, events};
+  for (const auto& listed : ended) {
+    EndedEntry entry = listed.second;
+    if (query.is_by_tag() ? entry.position > query.position || std::ranges::count(query.tags, entry.tag) == 0
+                          : entry.position <= query.position || answer.entries.size() == list_page_entries)
+      continue;
+    if (query.is_by_tag())
+      std::erase_if(answer.entries, [&](const EndedEntry& older) { return older.tag == entry.tag; });
+    const StoredStream stream = streams.at({entry.publisher, entry.incarnation}).state({});
+    entry.floor = stream.floor;
+    entry.held = stream.upto;
+    answer.entries.push_back(entry);
+  }
+  return answer;
+}
+
+Seq Disk::held_of_listed(const TopicId& topic, const StreamKey& key) const {
+  const auto at = topics_.find(topic);
+  const bool is_listed = at != topics_.end() && std::ranges::any_of(at->second.ended, [&](const auto& entry) {
+                           return names(entry.second, key);
+                         });
+  return is_listed ? at->second.streams.at(key).state(key).upto : Seq{};
+}
+
 std::vector<StoredTopic> Disk::state() const {
   std::vector<StoredTopic> state;
   for (const auto& [id, topic] : topics_) {
@@ -143,12 +188,14 @@ std::vector<StoredTopic> Disk::state() const {
     stored.order = topic.order;
     for (const auto& [name, cursor] : topic.cursors) stored.cursors.push_back(cursor);
     for (const auto& [key, stream] : topic.streams) {
-      boato::Stream numbers;
-      numbers.skip(stream.floor);
-      Fresh fresh;
-      for (const auto& [first, batch] : stream.batches) numbers.account({first, batch.last}, fresh);
-      const auto above = numbers.above().ranges();
-      stored.streams.push_back({key, stream.floor, numbers.frontier(), {above.begin(), above.end()}});
+      StoredStream one = stream.state(key);
+      for (const auto& [position, entry] : topic.ended) {
+        stored.list_horizon = std::max(stored.list_horizon, entry.incarnation);
+        if (names(entry, key)) one.listed = entry.last, one.listed_at = position;
+      }
+      if (one.listed_at == 0 || one.listed_at == topic.ended.rbegin()->first || one.listed != one.upto ||
+          !one.above.empty())
+        stored.streams.push_back(std::move(one));
     }
   }
   return state;
@@ -160,6 +207,10 @@ std::pair<ReadAnswer, std::vector<std::vector<std::byte>>> Disk::read(const Read
   const auto found = topics_.find(wish.id);
   if (found == topics_.end()) return {answer, batches};
   const Topic& topic = found->second;
+  if (wish.ended) {
+    answer.ended = topic.read(*wish.ended);
+    return {answer, batches};
+  }
   std::size_t bytes = 0;
   if (wish.place > 0) {
     std::size_t at = std::max<std::size_t>(wish.place - 1, topic.oldest);

@@ -58,12 +58,16 @@ class Disk {
     const auto at = evicted_.find({topic, key});
     return std::max(floor(topic, key), at == evicted_.end() ? Seq{} : at->second);
   }
+  // How far it holds a stream that its list of ended streams names, or 0.
+  [[nodiscard]] Seq held_of_listed(const TopicId& topic, const StreamKey& key) const;
   [[nodiscard]] bool keeps(const TopicId& topic) const { return topics_.contains(topic); }
 
  private:
   struct Stream {
     Seq floor;
     std::map<Seq, Batch> batches;
+
+    [[nodiscard]] StoredStream state(const StreamKey& key) const;
   };
   struct Arrival {  // its place is its index + 1
     StreamKey key;
@@ -78,7 +82,9 @@ class Disk {
     std::uint64_t events = 0;
     std::map<std::string, DurableCursor> cursors;
     std::vector<std::vector<std::byte>> order;  // records of the voters' log
-    std::optional<HoldFrom> hold;               // as the process that runs has said
+    std::map<ListPosition, EndedEntry> ended;
+    std::optional<HoldFrom> hold;  // as the process that runs has said
+    [[nodiscard]] EndedAnswer read(const EndedQuery& query) const;
     [[nodiscard]] bool needs(const StreamKey& stream, Seq last) const;
   };
   void retain(const TopicId& id, Topic& topic, Persisted& answer);

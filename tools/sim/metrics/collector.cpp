@@ -142,6 +142,7 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::settled: return "settled";
     case Kind::nominate: return "nominate";
     case Kind::nominated: return "nominated";
+    case Kind::ended: return "ended";
     case Kind::decided: return "decided";
     case Kind::view_ask: return "view_ask";
     case Kind::view_tell: return "view_tell";

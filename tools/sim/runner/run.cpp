@@ -76,6 +76,16 @@ Run::Run(Scenario scenario, RunOptions options)
   if (scenario_.guarded)
     w.core.access.authority = Authority{scenario_.real_crypto ? sodium_crypto() : toy_crypto()}.id();
   w.trace = options_.trace;
+  if (scenario_.few_streams) {
+    w.core.streams.ended_kept = 0;
+    w.core.streams.ended_at_once = 2;
+    // An expired stream without a tombstone may cause a false gap.
+    const auto expires = [](const TopicPlan& topic) {
+      return topic.durability == Durability::disk && (topic.retain > Duration{0} || topic.retain_events > 0);
+    };
+    if (std::ranges::none_of(scenario_.topics, expires)) w.core.streams.tombstones_kept = 2;
+    w.core.sequencer.disk_streams_kept = 2;
+  }
   w.core.relay.relayed_links_max = links_max;
   w.core.fleet.expect = scenario_.expect;
   SuccessionConfig& succession = w.core.replication.succession;

@@ -223,6 +223,7 @@ class Parser {
     if (key == "check_every") return whole(value, s.check_every);
     if (key == "full_links") return boolean(value, s.full_links);
     if (key == "metered") return boolean(value, s.network.metered);
+    if (key == "few_streams") return boolean(value, s.few_streams);
     if (key == "long_faults") return boolean(value, s.long_faults);
     if (key == "leaves") return whole(value, s.leaves);
     if (key == "outboxes") return whole(value, s.outboxes);

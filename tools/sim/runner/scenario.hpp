@@ -134,6 +134,7 @@ struct Scenario {
   bool introduced = false;  // rosters are handed to the members once all have started
   bool judge_rest = true;
   bool long_faults = false;  // Faults may outlast the retention, so the oracle accepts justified gaps.
+  bool few_streams = false;  // Disk topics list every ended stream, and voters forget it soon.
   bool guarded = false;      // The overlay has an authority, and each peer brings its own grant.
   bool baselines = false;    // flood and Plumtree spread the same events beside ours
   Share stores{0, 0};        // peers with a store: the first of them

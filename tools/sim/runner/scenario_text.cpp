@@ -42,6 +42,7 @@ std::string to_text(const Scenario& s) {
       << "\nwatch_deaths = " << (s.watch_deaths ? "true" : "false") << "\ngrace = " << text_of(s.grace)
       << "\nbaselines = " << (s.baselines ? "true" : "false") << "\n";
   if (s.network.metered) out << "metered = true\n";
+  if (s.few_streams) out << "few_streams = true\n";
   if (s.long_faults) out << "long_faults = true\n";
   if (s.leaves + s.outboxes > 0) out << "leaves = " << s.leaves << "\noutboxes = " << s.outboxes << "\n";
   if (s.guarded) out << "guarded = true\n";

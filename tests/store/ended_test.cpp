@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+// The list of ended streams, and the book's cache of streams.
+#include "node/store/check.hpp"
+#include "node/store/rescue.hpp"
+#include "node/store/schema.hpp"
+#include "tests/store/lab.hpp"
+
+namespace boato {
+
+namespace {
+
+struct EndedLab : Lab {
+  AppendBatch event_of(std::uint64_t stream, std::uint64_t seq) {
+    AppendBatch op = append({1, seq});
+    op.incarnation = Incarnation{stream};
+    return op;
+  }
+  // Only the write-ahead log has this commit.
+  void list_streams(std::uint64_t count) {
+    start();
+    Persist batch{PersistNumber{++number}, now};
+    ListEnded list{slot, test_topic, {}};
+    for (std::uint64_t n = 1; n <= count; ++n) {
+      batch.ops.emplace_back(event_of(n, 1));
+      list.entries.push_back({n, StreamTag{~n}, publisher(1), Incarnation{n}, Seq{1}});
+    }
+    batch.ops.emplace_back(list);
+    ASSERT_TRUE(store->commit(std::span{&batch, 1}, answers));
+  }
+  std::vector<EndedEntry> find(std::uint64_t stream, ListPosition upto = list_position_max) {
+    return reader().ended(test_path, {EndedQuery::Purpose::find, upto, {StreamTag{~stream}}})->entries;
+  }
+  std::string damage() {
+    StoreFacts facts;
+    static_cast<void>(check_store(options.folder, disk.vfs(), facts));
+    return facts.bad > 0 ? "bad rows" : facts.damage;
+  }
+};
+
+TEST(EndedStreams, AreLeftToTheDatabaseAndCanContinue) {
+  EndedLab lab;
+  lab.list_streams(2100);
+  ASSERT_TRUE(lab.keep(lab.event_of(7, 1), lab.event_of(7, 2)));
+  EXPECT_EQ(lab.store->book().streams().size(), 1U);
+  EXPECT_EQ(lab.store->counts().duplicates, 1U);
+  EXPECT_EQ(lab.find(7).at(0).held, Seq{2});
+  EXPECT_TRUE(lab.find(7, 6).empty());
+  EXPECT_EQ(lab.damage(), "");
+
+  lab.start();
+  EXPECT_LT(lab.store->book().streams().size(), 100U);
+  EXPECT_EQ(lab.reader().contents()->at(0).streams.size(), list_page_entries + 1);
+  ASSERT_TRUE(lab.keep(DropLog{slot}));
+  while (!lab.store->book().logs().empty()) ASSERT_TRUE(lab.store->idle());
+  EXPECT_EQ(lab.store->book().store.streams, 0U);
+  EXPECT_TRUE(lab.open());
+}
+
+TEST(EndedStreams, SurviveAPowerCutAndARescue) {
+  EndedLab lab;
+  lab.list_streams(3);
+  Rng rng{1};
+  lab.disk.cut(rng);
+  lab.options.folder = "/rescued";
+  RescueReport report;
+  ASSERT_TRUE(lab.open() && rescue("/d", lab.disk.vfs(), *lab.store, report));
+  EXPECT_EQ(lab.find(2).size(), 1U);
+  lab.options.folder = "/d";
+  ASSERT_TRUE(lab.open());
+  EXPECT_EQ(lab.find(2).size(), 1U);
+  EXPECT_EQ(open_to_read("/d", lab.disk.vfs()).number("SELECT format FROM store"), 3);
+}
+
+TEST(EndedStreams, AnAlteredEntryIsDamage) {
+  EndedLab lab;
+  lab.list_streams(3);
+  lab.store.reset();
+  ASSERT_TRUE(open_to_write("/d", lab.disk.vfs()).run("UPDATE ended SET last = 9 WHERE position = 2"));
+  EXPECT_THAT(lab.damage(), testing::HasSubstr("ended streams"));
+  EXPECT_FALSE(lab.reader().ended(test_path, {}));
+}
+
+}  // namespace
+
+}  // namespace boato
