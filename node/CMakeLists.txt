@@ -197,6 +197,8 @@ set(store_sources
   store/raw_file.cpp
   store/rescue.cpp
   store/retention.cpp
+  store/number_indexer.cpp
+  store/number_table.cpp
   store/row_packer.cpp
   store/rows.cpp
   store/salvaged_tables.cpp

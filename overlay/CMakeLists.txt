@@ -143,6 +143,8 @@ target_sources(boato PRIVATE
   past/attachment.cpp
   past/catch_up.cpp
   past/cursor_keeper.cpp
+  past/index_fetcher.cpp
+  past/index_server.cpp
   past/memory_reads.cpp
   past/numbered_reader.cpp
   past/payload_buffer.cpp
@@ -185,6 +187,7 @@ target_sources(boato PRIVATE
   order/fifo.cpp
   order/heads.cpp
   order/merged_runs.cpp
+  order/number_index.cpp
   order/outlets.cpp
   order/numbered_run.cpp
   order/run_search.cpp

@@ -269,6 +269,7 @@ if(BOATO_BUILD_TESTS)
   endif()
   boato_test(ended
     core/ended_test.cpp
+    core/old_log_test.cpp
     LINK boato_host boato_store PkgConfig::uv
   )
   boato_test(store
@@ -282,6 +283,7 @@ if(BOATO_BUILD_TESTS)
     store/kill_test.cpp
     store/log_store_test.cpp
     store/orders_test.cpp
+    store/number_index_test.cpp
     store/packing_test.cpp
     store/power_test.cpp
     store/retention_test.cpp

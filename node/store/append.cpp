@@ -57,6 +57,19 @@ std::optional<Refusal> LogStore::apply(const AppendBatch& op) {
   return std::nullopt;
 }
 
+// Returns how many of the first ops it has stored.
+std::size_t LogStore::append_packed(std::span<const PersistOp> ops) {
+  const auto* first = full_ ? nullptr : std::get_if<AppendBatch>(&ops.front());
+  const TopicRow* topic = first ? topic_of(first->log, first->topic) : nullptr;
+  StreamRow* stream = topic ? book_.find_stream(topic->id, first->publisher, first->incarnation) : nullptr;
+  const std::size_t packed = stream ? packer_.append_run(*stream, ops) : 0;
+  if (packed == 0) return 0;
+  counts_.appended += packed;
+  schedule_.set(topic->id, 0);
+  indexer_.on_change(*topic, packed);
+  return packed;
+}
+
 std::optional<Refusal> LogStore::held_already(StreamRow& stream, const AppendBatch& op) {
   const auto entry = tables_.find_entry(stream.id, {op.first, Seq{op.first.raw() + op.count - 1}});
   if (entry ? is_same(op, *entry) : packer_.has_batch(stream, op)) {
@@ -99,6 +112,7 @@ void LogStore::insert(StreamRow& stream, const AppendBatch& op, RowId at) {
   if (row.expires > 0) next_expiry_ = std::min(next_expiry_, row.expires);
   schedule_.set(stream.topic, 0);
   count_row(book_, stream, row);
+  indexer_.on_change(book_.topic(stream.topic), row.count);
   if (op.kind == BatchKind::damaged) damage_.add_fault(stream, {row.range(), at});
 }
 

@@ -314,4 +314,16 @@ LogReader::Answer<LastValueSlice> LogReader::last_values(const TopicPath& path,
   return values;
 }
 
+LogReader::Answer<std::vector<NumberTable::Row>> LogReader::numbers(const TopicPath& channel,
+                                                                    std::uint64_t generation,
+                                                                    std::uint64_t from,
+                                                                    std::size_t bytes_max) {
+  const Snapshot snapshot{*this};
+  const auto topic = topic_id(channel);
+  if (!topic) return trouble(Errc::no_such);
+  auto rows = NumberTable{db_}.read(*topic, channel.topic, generation, from, bytes_max);
+  if (db_.trouble() != Trouble::none) return trouble();
+  return rows;
+}
+
 }  // namespace boato

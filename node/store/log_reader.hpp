@@ -7,6 +7,7 @@
 
 #include <boato/result.hpp>
 
+#include "node/store/number_table.hpp"
 #include "node/store/rows.hpp"
 #include "node/store/sqlite.hpp"
 #include "node/store/tables.hpp"
@@ -156,6 +157,11 @@ class LogReader {
   };
   [[nodiscard]] Answer<std::vector<Beginning>> beginnings(const TopicPath& topic, RowId from);
   [[nodiscard]] Answer<TailStart> place_of_last(const TopicPath& topic, std::uint64_t events);
+
+  // Blocks of an order channel's index by number, from a number on.
+  [[nodiscard]] Answer<std::vector<NumberTable::Row>> numbers(const TopicPath& channel,
+                                                              std::uint64_t generation, std::uint64_t from,
+                                                              std::size_t bytes_max);
 
   // While the database lacks answered commits, every call answers `internal`.
   void set_available(bool available) { available_ = available; }

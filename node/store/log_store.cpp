@@ -213,7 +213,8 @@ void LogStore::load() {
     schedule_.set(id, 0);
     const auto old = before.find(id);
     if (old == before.end()) continue;
-    topic.retain.held = old->second.retain.held;  // these three are not stored
+    topic.retain.held = old->second.retain.held;  // these are not stored
+    topic.retain.is_order_channel = old->second.retain.is_order_channel;
     topic.retain.packs = old->second.retain.packs;
     topic.retain.evicts_newest = old->second.retain.evicts_newest;
   }
@@ -238,6 +239,10 @@ bool LogStore::attempt(std::span<const Persist> batches, std::vector<Persisted>&
     seen_ = batch.now;
     Persisted& answer = answers.emplace_back(Persisted{batch.batch});
     for (std::uint32_t i = 0; i < batch.ops.size(); ++i) {
+      if (const std::size_t packed = append_packed(std::span{batch.ops}.subspan(i)); packed > 0) {
+        i += static_cast<std::uint32_t>(packed) - 1;
+        continue;
+      }
       const auto refused = std::visit([this](const auto& op) { return apply(op); }, batch.ops[i]);
       if (refused) answer.refused.push_back({i, *refused});
     }
@@ -292,7 +297,7 @@ bool LogStore::flush() {
 
 bool LogStore::has_chores() const {
   return retaining_ || shrinker_.shrinking() || logged_.wants_flush() || segments_.wants_rotation() ||
-         (!no_room_ && packer_.has_work()) ||
+         (!no_room_ && (packer_.has_work() || indexer_.has_work())) ||
          (!no_room_ && segments_.wants_evacuation(Segments::Clock::now()));
 }
 
@@ -315,6 +320,7 @@ bool LogStore::idle() {
   }
   if (settle()) evacuate();
   if (settle()) pack();
+  if (settle() && !no_room_ && indexer_.has_work() && flush() && !indexer_.step()) roll_back();
   if (settle() && flush()) shrink();
   if (has_rotated || !is_flushed() || log_pages_ >= checkpoint_pages || segments_.wants_checkpoint())
     checkpoint();
@@ -424,6 +430,7 @@ std::optional<Refusal> LogStore::apply(const KeepTopic& op) {
   if (topic == nullptr) topic = &book_.add_topic(log->id, op.topic);
   // Each start declares all topics again, which must not rewrite their rows.
   const Retention old = std::exchange(topic->retain, op.retain);
+  indexer_.on_change(*topic, topic->events);
   if (old.age != op.retain.age || old.bytes != op.retain.bytes || old.events != op.retain.events)
     book_.touch(*topic);
   topic->due = 0;
@@ -523,6 +530,7 @@ void LogStore::erase_log(RowId id) {
       changes_.add(change, topic);
     schedule_.remove(topic);
     packer_.forget(topic);
+    indexer_.forget(topic);
   }
   changes_.add(Change::drop_log, id);
   std::erase_if(risen_, [&](const auto& floor) { return book_.find_stream(floor.first) == nullptr; });

@@ -14,6 +14,7 @@
 #include "node/store/file_shrinker.hpp"
 #include "node/store/logged_database.hpp"
 #include "node/store/mark.hpp"
+#include "node/store/number_indexer.hpp"
 #include "node/store/orders.hpp"
 #include "node/store/reserve.hpp"
 #include "node/store/row_packer.hpp"
@@ -139,6 +140,7 @@ class LogStore {
   std::optional<Refusal> held_already(StreamRow& stream, const AppendBatch& op);
   std::optional<Refusal> repair(StreamRow& stream, const AppendBatch& op);
   std::optional<Refusal> keep_last_value(StreamRow& stream, const AppendBatch& op);
+  std::size_t append_packed(std::span<const PersistOp> ops);
   void note_key(const StreamRow& stream, const AppendBatch& op, const EventKey& key, RowId at);
   void insert(StreamRow& stream, const AppendBatch& op, RowId at);
   void note_keys(const StreamRow& stream, const AppendBatch& op, RowId at);
@@ -169,6 +171,7 @@ class LogStore {
   Book book_;
   DamageKeeper damage_{db_, tables_, book_, folder_};
   RowPacker packer_{db_, tables_, book_, folder_};
+  NumberIndexer indexer_{db_, folder_};
   Agenda<RowId, std::uint64_t> schedule_;  // when retention looks at each topic, by its clock
   std::uint64_t next_expiry_ = 0;          // no row expires before this time of the retention clock
   std::map<LogSlot, RowId> slots_;

@@ -157,6 +157,7 @@ void LogStore::pass(StreamRow& stream, const IndexEntry& entry) {
   topic.remove(row);
   book_.touch(topic);
   counts_.expired += entry.count;
+  indexer_.on_change(topic, entry.count);
   if (found && found->good && tables_.is_last_value(entry.at)) {
     EventRow kept = found->row;
     kept.state = RowState::last_value;

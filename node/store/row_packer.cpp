@@ -16,6 +16,16 @@ namespace {
 // Repair reads the newest rows singly.
 constexpr std::size_t unpacked_newest_rows = 256;
 constexpr std::size_t pack_after_rows = 1024, pack_step_rows = 2048, packed_rows_least = 4;
+constexpr std::size_t appended_run_least = 32;
+
+bool is_plain_batch(const AppendBatch& op) {
+  if (op.kind != BatchKind::events || op.ttl.count() != 0 || !op.keys.empty() ||
+      op.time_us > number_max.raw() || op.first.raw() >= number_max.raw() - op.count ||
+      op.bytes.size() >= Segments::payload_bytes_least)
+    return false;
+  const auto batch = wire::parse_batch(op.bytes.bytes());
+  return batch && batch->first == op.first && batch->count == op.count;
+}
 
 // Retention removes whole rows, so a packed row is small against each of its limits.
 bool continues_pack(const std::vector<EventRow>& run, std::size_t size, const EventRow& row,
@@ -43,6 +53,7 @@ void RowPacker::forget(RowId topic) {
 }
 
 std::uint64_t RowPacker::step() {
+  has_stepped_ = true;
   TopicRow* topic = book_.find_topic(due_.extract(due_.begin()).value());
   if (!topic || !topic->retain.packs) return 0;
   std::uint64_t size = 0;
@@ -117,6 +128,40 @@ void RowPacker::pack(TopicRow& topic, const Run& run) {
   }
   tables_.insert(packed, compress_row(run.bytes));
   count_row(book_, stream, packed);
+}
+
+std::size_t RowPacker::append_run(StreamRow& stream, std::span<const PersistOp> ops) {
+  const Retention& limits = book_.topic(stream.topic).retain;
+  if (ops.size() < appended_run_least || !limits.packs || !stream.faults.empty() ||
+      book_.topic(stream.topic).rows == 0 || !has_stepped_)
+    return 0;
+  AppendBatch joined = std::get<AppendBatch>(ops.front());
+  Run run;
+  for (const PersistOp& any : ops) {
+    const auto* op = std::get_if<AppendBatch>(&any);
+    if (!op || op->log != joined.log ||
+        StreamName{op->topic, op->publisher, op->incarnation} != book_.name_of(stream) ||
+        !is_plain_batch(*op))
+      break;
+    const EventRow row{.first = op->first, .count = op->count, .size = op->bytes.size(), .digest = {}};
+    if (stream.touches(row.range()) ||
+        (run.rows.empty() ? row.first != next(stream.held)
+                          : !continues_pack(run.rows, run.bytes.size(), row, limits)))
+      break;
+    run.rows.push_back(row);
+    run.bytes.insert(run.bytes.end(), op->bytes.bytes().begin(), op->bytes.bytes().end());
+    joined.time_us = std::max(joined.time_us, op->time_us);
+  }
+  if (run.rows.size() < appended_run_least) return 0;
+  joined.count = static_cast<std::uint16_t>(SeqRange{joined.first, run.rows.back().last()}.count());
+  // A repair needs a place for each batch.
+  EventRow packed = make_row(book_, stream, joined, book_.store.arrivals += run.rows.size());
+  packed.size = run.bytes.size();
+  packed.digest = event_digest(book_.name_of(stream), packed.first, packed.count, run.bytes);
+  static_cast<void>(stream.account(packed.range()));  // It follows `held`, so it adds no hole.
+  tables_.insert(packed, compress_row(run.bytes));
+  count_row(book_, stream, packed);
+  return run.rows.size();
 }
 
 bool RowPacker::has_batch(const StreamRow& stream, const AppendBatch& op) {

@@ -12,6 +12,7 @@
 
 #include <map>
 #include <set>
+#include <span>
 #include <vector>
 
 namespace boato {
@@ -26,6 +27,11 @@ class RowPacker {
   [[nodiscard]] bool has_work() const { return !due_.empty(); }
   // Packs some rows inside the caller's commit, which must have no other changes yet. Returns their size.
   std::uint64_t step();
+
+  // Stores the first ops as one packed row, if many of them continue the stream, as in a catch-up. Returns
+  // how
+  // many it has stored. The first op is an AppendBatch of this stream.
+  std::size_t append_run(StreamRow& stream, std::span<const PersistOp> ops);
 
   // Whether a packed row has this batch.
   [[nodiscard]] bool has_batch(const StreamRow& stream, const AppendBatch& op);
@@ -50,6 +56,7 @@ class RowPacker {
   PayloadReader payloads_;
   std::map<RowId, Progress> topics_;
   std::set<RowId> due_;
+  bool has_stepped_ = false;  // The format of the store then allows packed rows.
 };
 
 }  // namespace boato

@@ -74,8 +74,18 @@ struct ReadWish {
   std::uint64_t batches_sent = 0;     // in the earlier pages of the answer
   std::optional<EndedQuery> ended{};  // It replaces the questions above.
 
+  // Not 0: the answer has about `window` bytes of this generation's index, from the number `start.value` on.
+  std::uint64_t index_generation = 0;
+
   // The ranges belong to an order channel. The answer says where a reader of this sequence number begins.
   [[nodiscard]] bool seeks_number() const { return start.kind == PastKind::beginning; }
+};
+
+// A block of the index by number (order/number_index.hpp).
+struct StoredNumbers {
+  PeerId announcer;
+  std::vector<std::byte> runs;
+  std::uint64_t retained_from = 0;  // The announcements of the block's lower numbers have expired.
 };
 
 struct ReadAnswer {
@@ -93,6 +103,7 @@ struct ReadAnswer {
   std::vector<StreamSpan> damaged{};    // The answer omits these events.
   bool failed = false;                  // The store could not be read, so the answer proves nothing.
   EndedAnswer ended{};
+  std::vector<StoredNumbers> numbers{};  // by their last numbers
 };
 
 }  // namespace boato

@@ -49,6 +49,7 @@ struct Retention {
   bool evicts_newest = false;
   bool pinned = false;  // the in-memory store refuses events instead of evicting this topic's. Not stored
   bool packs = false;   // The store on disk may put many small batches into one row. Not stored.
+  bool is_order_channel = false;  // The store on disk indexes its announcements by number. Not stored.
   auto operator<=>(const Retention&) const = default;
 };
 

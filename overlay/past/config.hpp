@@ -33,6 +33,8 @@ struct PastConfig {
   // are looked at for one question.
   std::size_t runs_max = 65'536;
   std::size_t runs_asked = 1024;
+  std::uint64_t index_lag_least =
+      2048;                      // A reader that is fewer numbers behind reads only the order channel.
   ReadBudget* budget = nullptr;  // Null: the readers have no common limit.
   // The replica's side.
   std::size_t reads_max = 64;  // that wait for the store, of one topic

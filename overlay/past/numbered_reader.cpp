@@ -19,6 +19,18 @@ void NumberedReader::continue_generation(std::uint64_t generation, bool outdated
   if (outdated) channel_start_.value = 1;  // Only the channel shows where the later generation begins.
 }
 
+std::optional<PastStart> NumberedReader::wanted_channel_start() {
+  if (reads_channel_ || index_.is_source()) return std::nullopt;
+  if (index_.generation() == 0) return channel_start_;
+  return PastStart{PastKind::beginning, queue_.first_unknown(), {}, channel_start_.minority};
+}
+
+void NumberedReader::set_channel_reader(ReaderId id) {
+  channel_.clear();
+  channel_reader_ = id;
+  reads_channel_ = true;
+}
+
 void NumberedReader::take_numbers(Time now, bool whole, bool read,
                                   const std::function<bool(const PeerId&)>& was_voter) {
   start_is_retained_ |= whole;
@@ -34,8 +46,12 @@ void NumberedReader::take_numbers(Time now, bool whole, bool read,
          ++i) {
       if (i < announcement.index || !well_formed_runs(event.payload)) continue;
       RunReader reader{event.payload};
-      for (NumberedRun run; reader.next(run);)
+      for (NumberedRun run; reader.next(run);) {
+        // A later generation may begin in the part of the channel that the index has replaced.
+        if (!has_read_ && index_.generation() > 0 && run.generation > index_.generation())
+          return read_channel_again(now);
         start_is_retained_ |= queue_.add(run, is_live_) && channel_start_.kind != PastKind::time;
+      }
     }
   }
   if (read && !std::exchange(has_read_, true)) queue_.end_history();
@@ -47,14 +63,19 @@ bool NumberedReader::wants_numbers() const {
          queue_.runs().size() < std::min(context_.config.runs_max, budget_.allowance() / sizeof(NumberedRun));
 }
 
-void NumberedReader::begin_anew(Time now) {
-  channel_.clear();
-  queue_.clear();
+void NumberedReader::read_channel_again(Time now) {
+  index_.stop();
+  reads_channel_ = false;
   if (queue_.continues() && channel_start_.kind == PastKind::beginning) channel_start_.value = 1;
+  wake(now);
+}
+
+void NumberedReader::begin_anew(Time now) {
+  read_channel_again(now);
+  queue_.clear();
   start_is_retained_ = has_read_ = has_delivered_ = false;
   awaited_ = 0;
   floor_ = {};
-  wake(now);
 }
 
 void NumberedReader::on_floor(Time now, const LogFloor& floor) {
@@ -97,9 +118,19 @@ bool NumberedReader::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   return fetcher_.on(now, from, give, body, fx);
 }
 
+bool NumberedReader::on(Time now, const LinkInfo& from, const wire::IndexPage& page, Bytes body) {
+  if (has_read_) return true;
+  wake(now);
+  const bool is_valid = index_.on(from.id, page, body);
+  if (index_.is_source()) reads_channel_ = false;
+  start_is_retained_ |= index_.generation() > 0;
+  return is_valid;
+}
+
 void NumberedReader::on_link_down(Time now, LinkId link) {
-  if (link == LinkId{} || !fetcher_.awaits(link)) return;
-  fetcher_.cancel();
+  if (link == LinkId{} || (!fetcher_.awaits(link) && !index_.awaits(link))) return;
+  if (fetcher_.awaits(link)) fetcher_.cancel();
+  if (index_.awaits(link)) index_.pause();
   wake(now);
 }
 
@@ -143,8 +174,9 @@ void NumberedReader::skip_to_floor(Effects& fx) {
 // False: the numbers before the first known run may still be announced.
 bool NumberedReader::skip_unannounced(Time now, Effects& fx) {
   if (queue_.empty()) return false;
-  const bool has_expired = !has_delivered_ && !start_is_retained_ &&
-                           (has_read_ || queue_.runs().size() >= context_.config.runs_max);
+  const bool has_expired = queue_.front().number <= index_.expired_below() ||
+                           (!has_delivered_ && !start_is_retained_ &&
+                            (has_read_ || queue_.runs().size() >= context_.config.runs_max));
   if (!has_expired && (!has_read_ || now - waits_since_ < context_.config.give_up_after ||
                        !context_.is_unannounced(now, queue_.next())))
     return false;
@@ -222,6 +254,15 @@ void NumberedReader::fetch(Time now, const StreamSet& streams, Effects& fx) {
     waits_since_ = never;
 }
 
+// The reader of the channel resolves a start time, and reports a missing quorum.
+void NumberedReader::fetch_numbers(Time now, Effects& fx) {
+  if (has_read_ || (channel_start_.kind == PastKind::time && !has_delivered_) ||
+      fetcher_.reachable_replicas() < context_.set.quorum())
+    index_.pause();
+  else if (has_room_)
+    wake(index_.advance(now, budget_.allowance(), fx));
+}
+
 void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache,
                                  Effects& fx) {
   if (due_ > now) return;
@@ -251,6 +292,7 @@ void NumberedReader::on_deadline(Time now, TopicSlot slot, const StreamSet& stre
       break;
     }
   }
+  fetch_numbers(now, fx);
   fetcher_.release_unused_budget();
   budget_.hold(delivered + buffer_.bytes() + queue_.shrink(ReadShare::bytes_least));
   if (delivered >= ReadShare::bytes_least && context_.config.budget) wake(now + PayloadFetcher::retry_after);

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 // Reads a totally ordered or uniform topic by sequence number, from its history on into its live events.
 //
-// The numbers come from a reader of the order channel. A payload comes from the cache, or is fetched shortly
+// Old numbers come from a replica's index, and the others from a reader of the order channel.
+// A payload comes from the cache, or is fetched shortly
 // before it is due. Each number is delivered once and in order, or is reported as a gap. Only the expired
 // start of the log may have no gap. The reader requests nothing while its owner has no room.
 #pragma once
 
+#include "overlay/past/index_fetcher.hpp"
 #include "overlay/past/payload_fetcher.hpp"
 #include "overlay/stream/event_cache.hpp"
 
 #include <functional>
+#include <optional>
 #include <vector>
 
 namespace boato {
@@ -27,7 +30,13 @@ class NumberedReader {
   [[nodiscard]] ReaderId id() const { return id_; }
   // By default, the channel is read from the announcement of the first wanted number.
   void begin_at(PastStart start) { channel_start_ = std::move(start); }
-  [[nodiscard]] const PastStart& channel_start() const { return channel_start_; }
+  // Where the owner must start a reader of the channel now, after on_deadline().
+  [[nodiscard]] std::optional<PastStart> wanted_channel_start();
+  // The reader of the channel. Each has its own ID, because answers to an earlier one have other starts.
+  void set_channel_reader(ReaderId id);
+  [[nodiscard]] ReaderId channel_reader() const { return channel_reader_; }
+  // False: the owner must close that reader.
+  [[nodiscard]] bool reads_channel() const { return reads_channel_; }
   // See RunQueue. `outdated`: a later generation may have begun already.
   void continue_generation(std::uint64_t generation, bool outdated);
 
@@ -52,8 +61,10 @@ class NumberedReader {
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastTell& tell);
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastGive& give, const EventRef& body,
                         Effects& fx);
+  [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::IndexPage& page, Bytes body);
   void on_link_down(Time now, LinkId link);
 
+  void wake(Time at) { due_ = std::min(due_, at); }
   [[nodiscard]] Time next_deadline() const { return due_; }
   void on_deadline(Time now, TopicSlot slot, const StreamSet& streams, const EventCache& cache, Effects& fx);
   void check_invariants() const;
@@ -62,7 +73,8 @@ class NumberedReader {
   [[nodiscard]] std::size_t buffer_max() const {
     return std::min(context_.config.cached_bytes, budget_.allowance());
   }
-  void wake(Time at) { due_ = std::min(due_, at); }
+  void read_channel_again(Time now);
+  void fetch_numbers(Time now, Effects& fx);
   void skip_to_floor(Effects& fx);
   [[nodiscard]] bool skip_unannounced(Time now, Effects& fx);
   [[nodiscard]] bool skip_lost(Time now, Effects& fx);
@@ -77,12 +89,14 @@ class NumberedReader {
   PastStart channel_start_;
   std::vector<Delivery> channel_;
   RunQueue queue_;
+  ReaderId channel_reader_{};
+  IndexFetcher index_{context_, id_, queue_};
   PayloadBuffer buffer_;
   PayloadFetcher fetcher_{context_, id_, queue_, buffer_};
   ReadShare budget_{context_.config.budget};
   LogFloor floor_;
   bool start_is_retained_ = false, has_read_ = false, is_live_ = false, has_room_ = true;
-  bool has_delivered_ = false, has_lost_ = false;
+  bool has_delivered_ = false, has_lost_ = false, reads_channel_ = false;
   std::uint64_t awaited_ = 0;  // a sequence number
   Time waits_since_ = never, due_ = never;
   Time eager_until_{};  // A live event waits, and the missing ones before it were probably filtered.

@@ -33,7 +33,7 @@ SeqRange PayloadBuffer::missing_start(const NumberedRun& run) const {
 }
 
 void PayloadBuffer::pass(StreamTag stream, Seq upto) {
-  Seq& position = streams_[stream].passed;
+  Seq& position = touch(stream).passed;
   position = std::max(position, upto);
   for (auto at = entries_.lower_bound({stream, Seq{}});
        at != entries_.end() && at->first.first == stream && at->second.last <= position;
@@ -41,15 +41,22 @@ void PayloadBuffer::pass(StreamTag stream, Seq upto) {
     bytes_ -= at->second.batch.size();
 }
 
-Seq PayloadBuffer::passed(StreamTag stream) const {
-  const auto at = streams_.find(stream);
-  return at == streams_.end() ? Seq{} : at->second.passed;
+PayloadBuffer::Position& PayloadBuffer::touch(StreamTag stream) {
+  if (const auto at = streams_.find(stream); at != streams_.end()) return at->second;
+  const Position position = position_of(stream);
+  if (streams_.size() >= recent_streams) older_streams_ = std::exchange(streams_, {});
+  return streams_[stream] = position;
 }
 
-std::optional<StreamKey> PayloadBuffer::key_of(StreamTag stream) const {
-  const auto at = streams_.find(stream);
-  return at == streams_.end() ? std::nullopt : at->second.key;
+PayloadBuffer::Position PayloadBuffer::position_of(StreamTag stream) const {
+  for (const auto* positions : {&streams_, &older_streams_})
+    if (const auto at = positions->find(stream); at != positions->end()) return at->second;
+  return {};
 }
+
+Seq PayloadBuffer::passed(StreamTag stream) const { return position_of(stream).passed; }
+
+std::optional<StreamKey> PayloadBuffer::key_of(StreamTag stream) const { return position_of(stream).key; }
 
 void PayloadBuffer::check_invariants() const {
   std::size_t sum = 0;

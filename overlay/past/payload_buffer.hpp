@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The fetched batches whose sequence numbers are not due yet, and a reader's position in each stream.
+// The fetched batches whose sequence numbers are not due yet, and a reader's position in its recent
+// streams. A position shows that an event has two numbers, which happens only near the start of a generation.
 #pragma once
 
 #include "overlay/base/slab.hpp"
@@ -13,6 +14,9 @@ namespace boato {
 
 class PayloadBuffer {
  public:
+  // A replica of release 0.3.0 names all its streams at once, and has at most so many.
+  static constexpr std::size_t recent_streams = 16'384;
+
   struct Entry {
     Seq last;
     EventRef batch;  // Empty: the events have expired, or are filtered.
@@ -30,12 +34,12 @@ class PayloadBuffer {
   [[nodiscard]] Seq passed(StreamTag stream) const;
 
   // A run has only the tag of its stream, and a request needs the key.
-  void set_key(StreamTag stream, const StreamKey& key) { streams_[stream].key = key; }
+  void set_key(StreamTag stream, const StreamKey& key) { touch(stream).key = key; }
   [[nodiscard]] std::optional<StreamKey> key_of(StreamTag stream) const;
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t entries() const { return entries_.size(); }
-  [[nodiscard]] std::size_t streams() const { return streams_.size(); }
+  [[nodiscard]] std::size_t streams() const { return streams_.size() + older_streams_.size(); }
   void check_invariants() const;
 
  private:
@@ -44,7 +48,10 @@ class PayloadBuffer {
     Seq passed;
   };
 
-  std::map<StreamTag, Position> streams_;
+  Position& touch(StreamTag stream);
+  [[nodiscard]] Position position_of(StreamTag stream) const;
+
+  std::map<StreamTag, Position> streams_, older_streams_;
   std::map<std::pair<StreamTag, Seq>, Entry> entries_;  // by the first event
   std::size_t bytes_ = 0;
 };

@@ -3,10 +3,12 @@
 
 #include "overlay/past/given_batch.hpp"
 #include "overlay/past/spans.hpp"
+#include "overlay/past/tag_list.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <algorithm>
 #include <array>
+#include <set>
 
 namespace boato {
 
@@ -81,6 +83,14 @@ std::vector<StreamSpan> PayloadFetcher::missing_spans(const StreamSet& streams, 
   return spans;
 }
 
+// The tags of the next runs whose keys are not known.
+std::string PayloadFetcher::unnamed_streams(const StreamSet& streams) {
+  std::set<StreamTag> tags;
+  for (std::size_t i = 0; i < std::min(queue_.runs().size(), asked_tags_max); ++i)
+    if (const StreamTag stream = queue_.runs()[i].stream; !find_key(stream, streams)) tags.insert(stream);
+  return pack_tags(tags);
+}
+
 Time PayloadFetcher::next_request_at(Time now) {
   if (asked_ && is_answer_arriving(context_.links, *asked_)) extend_timeout(now);
   if (asked_ && now < timeout_) return timeout_;
@@ -97,7 +107,8 @@ Time PayloadFetcher::request(Time now, const StreamSet& streams, std::size_t buf
   fx.count(Counter::pulls_sent);
   if (!knows_key) {
     fx.send(*asked_, Flow::control,
-            wire::PastAsk{context_.tag, id_.raw(), static_cast<std::uint8_t>(PastKind::beginning), 0, {}});
+            wire::PastAsk{context_.tag, id_.raw(), static_cast<std::uint8_t>(PastKind::beginning), 0,
+                          unnamed_streams(streams)});
     return timeout_;
   }
   std::array<std::byte, spans_part_bytes> room;
@@ -122,10 +133,10 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastTell& te
   std::vector<StreamSpan> spans;
   if (!read_spans(tell.spans, spans)) return false;
   for (const StreamSpan& span : spans) {
-    if (buffer_.streams() >= context_.config.streams_max) break;
     const StreamTag stream = tag_of_stream(span.publisher, span.incarnation);
     buffer_.set_key(stream, {span.publisher, span.incarnation});
-    answer_has_news_ |= buffer_.add_expired(stream, {Seq{1}, span.from});
+    if (buffer_.entries() < context_.config.runs_max)
+      answer_has_news_ |= buffer_.add_expired(stream, {Seq{1}, span.from});
   }
   if (!awaits(from.id)) return true;
   extend_timeout(now);

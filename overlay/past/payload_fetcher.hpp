@@ -5,6 +5,7 @@
 
 #include "overlay/effects/self.hpp"
 #include "overlay/past/config.hpp"
+#include "overlay/past/numbered_context.hpp"
 #include "overlay/past/payload_buffer.hpp"
 #include "overlay/past/read_window.hpp"
 #include "overlay/past/run_queue.hpp"
@@ -17,20 +18,6 @@
 #include <vector>
 
 namespace boato {
-
-struct NumberedContext {
-  const PastConfig& config;
-  const Self& self;
-  const LinkTable& links;
-  const wire::ReplicaSet& set;
-  TopicTag tag;
-  TopicId topic;
-  Order order;
-  std::string where{};     // Replicas may omit the events that do not match it.
-  bool compacted = false;  // The owner also needs a gap for the numbers before the first retained one.
-  LostUpto lost_upto{};
-  std::function<bool(Time now, std::uint64_t number)> is_unannounced{};
-};
 
 class PayloadFetcher {
  public:
@@ -65,6 +52,7 @@ class PayloadFetcher {
   [[nodiscard]] std::optional<StreamKey> find_key(StreamTag stream, const StreamSet& streams);
   [[nodiscard]] std::vector<StreamSpan> missing_spans(const StreamSet& streams, std::size_t buffer_max);
   [[nodiscard]] std::optional<LinkId> choose_replica();
+  [[nodiscard]] std::string unnamed_streams(const StreamSet& streams);
   void extend_timeout(Time now) { timeout_ = now + 2 * context_.config.again_after; }
   void end_request(Time now, const LinkInfo& from, bool has_helped, bool denies);
 

@@ -6,6 +6,7 @@
 #include "overlay/past/attachment.hpp"
 #include "overlay/past/coverage.hpp"
 #include "overlay/past/cursor_keeper.hpp"
+#include "overlay/past/index_server.hpp"
 #include "overlay/past/reader.hpp"
 #include "overlay/past/state_transfer.hpp"
 #include "overlay/past/teller.hpp"
@@ -50,6 +51,7 @@ struct Telling {
   std::optional<StateTransfer> transfer{};  // it does not hold everything yet
   std::optional<Coverage> coverage{};       // This replica was replaced, and is about to delete its copy.
   Trimmer trimmer{};                        // idle unless the topic has checkpoints
+  IndexServer index{};                      // idle unless the topic is an order channel on disk
   [[nodiscard]] Time next_deadline() const {
     return std::min({teller.next_deadline(), cursors.next_deadline(), trimmer.next_deadline(),
                      transfer ? transfer->next_deadline() : never});

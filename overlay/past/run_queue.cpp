@@ -42,6 +42,7 @@ void RunQueue::void_older_numbers(const NumberedRun& first, bool is_live) {
   if (generation_ < first.generation)
     next_ = std::max(continues_ || is_live ? 1 : from_, std::min(next_, first.number));
   highest_ = next_ - 1;
+  known_below_ = 0;
   for (std::size_t i = 0; i < before.size(); ++i) {
     NumberedRun run = before[i];
     if (!clip(run)) continue;
@@ -55,11 +56,26 @@ void RunQueue::clear() {
   generations_.clear();
   runs_.clear();
   next_ = continues_ ? 1 : from_;
-  generation_ = highest_ = history_end_ = 0;
+  generation_ = highest_ = history_end_ = known_below_ = 0;
+}
+
+std::uint64_t RunQueue::first_unknown() {
+  known_below_ = std::max(known_below_, next_);
+  std::size_t at = runs_.size();
+  while (at > 0 && runs_[at - 1].end() > known_below_) --at;
+  for (; at < runs_.size() && runs_[at].number <= known_below_; ++at) known_below_ = runs_[at].end();
+  return known_below_;
+}
+
+bool RunQueue::has_only(std::uint64_t generation) const {
+  return !has_changed_generation_ && (generation_ == 0 || generation_ == generation) &&
+         (empty() || front().generation == generation) &&
+         generations_.upper_bound(generation) == generations_.end();
 }
 
 void RunQueue::pass(std::uint64_t count) {
   NumberedRun& run = runs_[0];
+  has_changed_generation_ |= generation_ != 0 && generation_ != run.generation;
   generation_ = run.generation;
   run.skip(count);
   next_ += count;

@@ -37,6 +37,11 @@ class RunQueue {
     return next_ < floor.keep_from && generations_.upper_bound(floor.generation) == generations_.end();
   }
 
+  // The first number from next() on whose run is not known.
+  [[nodiscard]] std::uint64_t first_unknown();
+  // All passed and queued numbers belong to this generation.
+  [[nodiscard]] bool has_only(std::uint64_t generation) const;
+
   // Passes so many numbers of the first run.
   void pass(std::uint64_t count);
   void skip_to_front() { next_ = front().number; }
@@ -57,7 +62,8 @@ class RunQueue {
   std::uint64_t generation_ = 0;                        // of the last passed number
   std::map<std::uint64_t, std::uint64_t> generations_;  // the lowest known number of each
   std::uint64_t highest_ = 0, history_end_ = 0;
-  bool continues_ = false;
+  std::uint64_t known_below_ = 0;  // the last result of first_unknown()
+  bool continues_ = false, has_changed_generation_ = false;
 };
 
 }  // namespace boato

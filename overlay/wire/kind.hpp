@@ -138,6 +138,9 @@ enum class Kind : std::uint8_t {
   leaf_join = 178,
   leaf_roster = 179,
   leaf_frontiers = 180,
+  // history: the index by number
+  index_read = 200,
+  index_page = 201,
 };
 
 // CIRCUIT_OPEN, CIRCUIT_DATA or CIRCUIT_CLOSE. Circuits have their own flow control and cannot repair a lost

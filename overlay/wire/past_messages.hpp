@@ -22,9 +22,15 @@ inline constexpr std::uint32_t catch_up_reader_first = 0xffff'0000, catch_up_rea
   return reader - catch_up_reader_first < catch_up_readers;
 }
 
+// A replica marks the reads for its own use with these numbers, so it serves no request that has one.
+[[nodiscard]] constexpr bool is_reserved_reader(std::uint32_t reader) {
+  return reader == 0 || (reader >= catch_up_reader_first + catch_up_readers && reader != heir_reader);
+}
+
 // Receiver: a replica answers with PAST_TELL, where each stream begins for this reader (`what`, `value`:
 // effects/past.hpp). Of `last`, it gives the last value of each key behind `after`, too. In an order channel,
-// `beginning` with a value lets it skip the announcements of lower sequence numbers.
+// `beginning` with a value lets it skip the announcements of lower sequence numbers. With `beginning`,
+// `after` may have stream tags (past/tag_list.hpp). The answer then need not name any other stream.
 struct PastAsk {
   static constexpr Kind kind = Kind::past_ask;
   TopicTag topic;
@@ -100,6 +106,26 @@ struct PastGive {
   bool is_verified = false;  // Not sent: this peer has checked the batch through its chain.
   static constexpr auto fields =
       Fields<&PastGive::topic, &PastGive::reader, &PastGive::flags, &PastGive::place, &PastGive::spans>{};
+};
+
+// Receiver: a replica with flag_joins answers with INDEX_PAGE, from about `bytes` of its index by number.
+struct IndexRead {
+  static constexpr Kind kind = Kind::index_read;
+  TopicTag channel;
+  std::uint32_t reader = 0;
+  std::uint64_t generation = 0, number = 0, bytes = 0;
+  static constexpr auto fields = Fields<&IndexRead::channel, &IndexRead::reader, &IndexRead::generation,
+                                        &IndexRead::number, &IndexRead::bytes>{};
+};
+
+// Body: merged runs (order/merged_runs.hpp) without a hole. If they begin after the requested `number`, the
+// numbers in between have expired. An empty body proves nothing.
+struct IndexPage {
+  static constexpr Kind kind = Kind::index_page;
+  TopicTag channel;
+  std::uint32_t reader = 0;
+  std::uint64_t number = 0;
+  static constexpr auto fields = Fields<&IndexPage::channel, &IndexPage::reader, &IndexPage::number>{};
 };
 
 // A cursor is kept by each replica as (attach, owner) and positions. What comes with a higher (attach, owner)

@@ -39,7 +39,7 @@ enum PeerFlags : std::uint32_t {
   flag_indexes = 16777216,
   // As a replica, it endorses checkpoints and leaves the duties of a topic to the elected leader.
   flag_endorses = 268435456,
-  flag_joins = 536870912,  // takes several batches in one PAST_GIVE
+  flag_joins = 536870912,  // takes several batches in one PAST_GIVE, and answers INDEX_READ
 };
 // The flags that every peer of this release has.
 inline constexpr std::uint32_t release_flags = flag_lifecycle | flag_circuits | flag_introduces |

@@ -2,7 +2,9 @@
 // A reader of a total order with a replica that the test plays: on the reader's own peer.
 #include "overlay/past/numbered_reader.hpp"
 
+#include "overlay/order/merged_runs.hpp"
 #include "overlay/past/spans.hpp"
+#include "overlay/past/tag_list.hpp"
 #include "tests/replica/lab.hpp"
 
 #include <array>
@@ -21,7 +23,8 @@ class NumberedReading : public ::testing::Test, protected lab::ReplicaLab {
     NumberedReader::Context context{config, self, links, set, tag, topic, Order::total};
     context.lost_upto = [](Time, StreamTag, SeqRange events) { return events.last; };
     context.is_unannounced = [](Time, std::uint64_t) { return true; };
-    reader.emplace(context, ReaderId{5}, from);
+    context.indexed_log = [this] { return indexed; };
+    reader.emplace(context, ReaderId{5}, from).wake(now);
   }
   void turn() {
     reader->on_deadline(now, TopicSlot{0}, streams, cache, fx);
@@ -118,6 +121,7 @@ class NumberedReading : public ::testing::Test, protected lab::ReplicaLab {
   }
 
   PastConfig config;
+  IndexedLog indexed;
   TopicTag tag{7};
   wire::ReplicaSet set{std::array{peer(1)}};
   wire::ReplicaSet voted = set;  // now or before
@@ -289,6 +293,108 @@ TEST_F(NumberedReading, BeingToldOfRoomAgainPutsNothingOff) {
     now += config.hole_wait / 4;
   }
   EXPECT_FALSE(asked().empty()) << "the live copy has had its time";
+}
+
+class IndexedReading : public NumberedReading {
+ protected:
+  IndexedReading() {
+    config.index_lag_least = 4;
+    indexed = {TopicTag{8}, 1, 10};
+  }
+  template <class Message>
+  std::optional<Message> sent() {
+    for (const Send& send : fx.sends())
+      if (Message message; wire::decode(fx.envelope(send), message)) return message;
+    return std::nullopt;
+  }
+  // Event n of peer 9 has the number n.
+  void page(std::uint64_t requested, std::uint64_t first, std::uint32_t count) {
+    ASSERT_EQ(sent<wire::IndexRead>().value_or(wire::IndexRead{}).number, requested);
+    EXPECT_EQ(out(), "");
+    std::vector<NumberedRun> runs;
+    if (count > 0) runs.push_back({1, first, first, tag_of_stream(9), Seq{first}, count});
+    EXPECT_TRUE(
+        reader->on(now, ourselves(), wire::IndexPage{indexed.channel, 5, requested}, merge_runs(runs, {})));
+    turn();
+  }
+  // 0: the reader needs no new reader of the channel.
+  std::uint64_t start_channel() {
+    const auto start = reader->wanted_channel_start();
+    if (start) reader->set_channel_reader(ReaderId{6});
+    return start ? start->value : 0;
+  }
+};
+
+TEST_F(IndexedReading, TheChannelSuppliesOnlyTheEnd) {
+  begin();
+  turn();
+  EXPECT_EQ(start_channel(), 0U);
+  page(1, 1, 8);
+  EXPECT_EQ(start_channel(), 9U);
+  EXPECT_EQ(unpack_tags(sent<wire::PastAsk>().value().after), std::vector{tag_of_stream(9)});
+  name({span(9, 0, 10)});
+  give(9, 1, 10);
+  end_of_answer();
+  EXPECT_EQ(out(), "1-8=9:1");
+  number(8, 9, 8, 3);
+  numbers_end(false);
+  EXPECT_EQ(out(), "9-10=9:9 live");
+}
+
+TEST_F(IndexedReading, TheChannelBridgesAHoleInTheIndex) {
+  begin();
+  turn();
+  page(1, 1, 0);
+  EXPECT_EQ(start_channel(), 1U);
+  number(1, 9, 1, 4);
+  reader->take_numbers(now, true, false, [](const PeerId&) { return true; });
+  turn();
+  EXPECT_TRUE(reader->reads_channel());
+  page(5, 5, 5);
+  EXPECT_EQ(start_channel(), 10U);
+}
+
+TEST_F(IndexedReading, ASilentIndexOnlyDelaysTheChannel) {
+  begin();
+  turn();
+  now += config.again_after;
+  turn();
+  EXPECT_EQ(start_channel(), 1U);
+  EXPECT_EQ(out(), "");
+}
+
+TEST_F(IndexedReading, AnExpiredStartIsAGapAtOnce) {
+  begin(2);
+  turn();
+  page(2, 6, 3);
+  EXPECT_EQ(out(), "x2-5");
+}
+
+TEST_F(IndexedReading, ALaterGenerationIsReadFromItsFirstNumber) {
+  begin();
+  turn();
+  page(1, 1, 8);
+  EXPECT_EQ(start_channel(), 9U);
+  number(4, 8, 2, 1, 1, 2);
+  numbers_end();
+  EXPECT_EQ(start_channel(), 1U);
+  number(3, 8, 1, 2, 1, 2);
+  numbers_end();
+  name({span(8, 0, 2), span(9, 0, 2)});
+  give(9, 1, 2);
+  give(8, 1, 2);
+  end_of_answer();
+  EXPECT_EQ(out(), "1-2=9:1 3-4=8:1 live");
+}
+
+TEST(PayloadBuffer, RemembersOnlyRecentStreams) {
+  PayloadBuffer buffer;
+  for (std::uint64_t stream = 1; stream <= 3 * PayloadBuffer::recent_streams; ++stream) {
+    buffer.pass(StreamTag{stream}, Seq{1});
+    if (stream % 1000 == 1) buffer.set_key(StreamTag{1}, {});
+  }
+  EXPECT_LE(buffer.streams(), 2 * PayloadBuffer::recent_streams);
+  EXPECT_EQ(buffer.passed(StreamTag{1}), Seq{1});
 }
 
 }  // namespace

@@ -88,6 +88,20 @@ TEST(Packing, ReadersGetTheSameBatchesFromFewerBytes) {
   EXPECT_FALSE(page->end);
 }
 
+TEST(Packing, ACatchUpWritesPackedRowsAtOnce) {
+  PackingLab lab;
+  lab.fill();
+  ASSERT_TRUE(lab.store->idle());
+  Persist batch{PersistNumber{++lab.number}, lab.now, {}};
+  for (const std::uint64_t seq : numbers_from(1101, 1400)) batch.ops.emplace_back(lab.single(seq));
+  batch.ops.emplace_back(lab.single(1200, "other "));
+  ASSERT_TRUE(lab.store->commit(std::span{&batch, 1}, lab.answers));
+  EXPECT_EQ(lab.answers.back().refused, (std::vector<RefusedOp>{{300, Refusal::conflict}}));
+  ASSERT_TRUE(lab.open());
+  EXPECT_EQ(lab.query("SELECT count(*) FROM events WHERE first > 1100"), 2);
+  EXPECT_EQ(lab.arrived(), numbers_from(1, 1400));
+}
+
 TEST(Packing, ARepeatedBatchIsNoConflict) {
   PackingLab lab;
   lab.fill();

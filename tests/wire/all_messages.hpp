@@ -12,6 +12,7 @@
 #include "overlay/wire/leaf_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
 #include "overlay/wire/node_messages.hpp"
+#include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/roster_messages.hpp"
 #include "overlay/wire/selective_messages.hpp"
 #include "overlay/wire/view_messages.hpp"
@@ -28,7 +29,7 @@ using AllMessages =
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
                NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns, LeafHello, LeafWatch,
-               LeafJoin, LeafRoster, LeafFrontiers, Ended>;
+               IndexRead, IndexPage, LeafJoin, LeafRoster, LeafFrontiers, Ended>;
 
 // f.operator()<M>() for each.
 template <class F>

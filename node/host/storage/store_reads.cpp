@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/storage/store_reads.hpp"
 
+#include "node/store/packed_row.hpp"
 #include "overlay/order/run_search.hpp"
 #include "overlay/past/read_window.hpp"
 
@@ -9,6 +10,9 @@ namespace {
 
 constexpr std::size_t pull_bytes_max = std::size_t{256} << 10;
 
+// A page can end a packed row late, and those of a topic and its order channel must fit into one repair
+// queue.
+constexpr std::size_t stored_page_bytes = read_page_bytes - 2 * packed_bytes_max;
 constexpr std::size_t page_batches_max = 2048;  // for history readers and catch-ups
 
 StreamSpan span_of(const GoneRange& gone) {
@@ -18,7 +22,7 @@ StreamSpan span_of(const GoneRange& gone) {
 class StoreRead {
  public:
   StoreRead(LogReader& reader, const ReadWish& wish) : reader_{reader}, wish_{wish}, read_{wish, {}, {}} {
-    limits_.bytes_max = wish.reader == ReaderId{} ? pull_bytes_max : read_page_bytes;
+    limits_.bytes_max = wish.reader == ReaderId{} ? pull_bytes_max : stored_page_bytes;
     if (wish.reader != ReaderId{} && wish.reader.raw() < wire::catch_up_reader_first + wire::catch_up_readers)
       limits_.rows_max = page_batches_max;
     if (wish.window > 0) limits_.bytes_max = std::min<std::size_t>(limits_.bytes_max, wish.window);
@@ -26,6 +30,8 @@ class StoreRead {
   HostStore::Read run() {
     if (wish_.ended)
       ended();
+    else if (wish_.index_generation > 0)
+      numbers();
     else if (wish_.seeks_number())
       seek();
     else if (wish_.place > 0)
@@ -52,14 +58,29 @@ class StoreRead {
     return answer.has_value();
   }
 
+  std::optional<Announcement> announcement(const PeerId& voter, Incarnation incarnation, Seq seq) {
+    const auto slice = reader_.stream({wish_.id, voter, incarnation}, path_.log, seq, {.rows_max = 1});
+    if (!has(slice) || slice->batches.empty()) return std::nullopt;
+    return parse_announcement(slice->batches.front().bytes, slice->batches.front().at);
+  }
+
   void seek() {
-    limits_.rows_max = 1;
-    read_.answer = seek_number(wish_, [&](const StreamSpan& stream, Seq seq) -> std::optional<Announcement> {
-      const auto slice =
-          reader_.stream({wish_.id, stream.publisher, stream.incarnation}, path_.log, seq, limits_);
-      if (!has(slice) || slice->batches.empty()) return std::nullopt;
-      return parse_announcement(slice->batches.front().bytes, slice->batches.front().at);
+    read_.answer = seek_number(wish_, [&](const StreamSpan& stream, Seq seq) {
+      return announcement(stream.publisher, stream.incarnation, seq);
     });
+  }
+
+  void numbers() {
+    auto rows = reader_.numbers(path_, wish_.index_generation, wish_.start.value, wish_.window);
+    if (!has(rows)) return;
+    for (NumberTable::Row& row : *rows) {
+      const auto retained = first_retained(row.announcements, row.floor, [&](Seq seq) {
+        return announcement(row.numbers.announcer, row.incarnation, seq);
+      });
+      if (!retained) continue;
+      row.numbers.retained_from = *retained;
+      read_.answer.numbers.push_back(std::move(row.numbers));
+    }
   }
 
   void arrived() {

@@ -288,10 +288,7 @@ void Reconfigurator::adopt_voters(Time now, TopicState& topic, const TopicRecord
   if (UniformGate* gate = topic.delivery.gate()) gate->follow_others();
   channels_.open(now, topic, record);
   if (topic.members().census().polling > 0) rosters_.announce_role(now, topic);
-  for (auto& reader : topic.readers.numbered()) {
-    reader->begin_anew(now);
-    readers_.read_channel(now, topic, *reader);
-  }
+  for (auto& reader : topic.readers.numbered()) reader->begin_anew(now);
   if (topic.replica()) topic.replication->holder->raise_all();
   if (topic.role.joined()) channels_.start(now, topic);
   topic.progress.repeat_ready();

@@ -117,7 +117,8 @@ bool HistoryReaders::close(Time now, TopicState& topic, ReaderId id) {
 }
 
 void HistoryReaders::close_numbered(TopicState& topic, ReaderId id) {
-  if (topic.ordering) topic.channel().readers.remove(id);
+  if (const NumberedReader* reader = topic.readers.find_numbered(id); reader && topic.ordering)
+    topic.channel().readers.remove(reader->channel_reader());
   topic.readers.remove_numbered(id);
 }
 
@@ -227,14 +228,19 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
 void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from,
                                   const PastStart& start, std::string where, std::uint64_t generation) {
   const auto is_unannounced = [&topic, id, from_minority = start.minority](Time at, std::uint64_t number) {
-    const Reading* numbers = topic.channel().readers.find(id);
+    const Reading* numbers = topic.channel().readers.find(topic.readers.find_numbered(id)->channel_reader());
     return from_minority ||
            (topic.has_all_announcements(at, number) && (!numbers || numbers->reader.behind() == 0));
+  };
+  const auto indexed_log = [this, &topic] {
+    const TopicState& channel = topic.channel();
+    if (!topic.on_disk() || !peer_.bootstrapped() || !topics_.ready(channel.tag)) return IndexedLog{};
+    return IndexedLog{channel.tag, channel.multicast.mark_generation(), channel.multicast.mark()};
   };
   NumberedReader& reader = topic.readers.add_numbered(
       {peer_.config.past, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id,
        topic.contract().order, std::move(where), is_compacted(topic.contract()),
-       judge_of(topic, start.minority), is_unannounced},
+       judge_of(topic, start.minority), is_unannounced, indexed_log},
       id, from);
   if (generation > 0)
     reader.continue_generation(generation, generation != topic.channel().multicast.mark_generation());
@@ -243,11 +249,18 @@ void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std:
     reader.begin_at(start);
   else if (start.minority)
     reader.begin_at({PastKind::beginning, from, {}, true});
-  read_channel(now, topic, reader);
+  reader.wake(now);
 }
 
-void HistoryReaders::read_channel(Time now, TopicState& topic, NumberedReader& reader) {
+void HistoryReaders::steer_channel(Time now, TopicState& topic, NumberedReader& reader) {
   TopicState& channel = topic.channel();
+  if (Reading* reading = channel.readers.find(reader.channel_reader())) {
+    if (reader.reads_channel()) return reading->reader.set_room(now, reader.wants_numbers());
+    channel.readers.remove(reader.channel_reader());
+  }
+  const auto start = reader.wanted_channel_start();
+  if (!start) return;
+  reader.set_channel_reader(ReaderId{++last_id_});
   channel.readers.add(now, PastReader{{peer_.config.past,
                                        peer_.self,
                                        peer_.links,
@@ -257,9 +270,9 @@ void HistoryReaders::read_channel(Time now, TopicState& topic, NumberedReader& r
                                        &reader.channel(),
                                        {},
                                        nullptr,
-                                       judge_of(channel, reader.channel_start().minority)},
-                                      reader.id(),
-                                      reader.channel_start(),
+                                       judge_of(channel, start->minority)},
+                                      reader.channel_reader(),
+                                      *start,
                                       peer_.rng.fork("reader")});
 }
 
@@ -270,8 +283,8 @@ void HistoryReaders::pass_numbers(Time now, TopicState& channel) {
     return channel.replication->set.has(peer) || (record && record->had(peer));
   };
   for (auto& reader : topic.readers.numbered()) {
-    if (reader->channel().empty() && reader->has_read()) continue;
-    Reading* reading = channel.readers.find(reader->id());
+    if (!reader->reads_channel() || (reader->channel().empty() && reader->has_read())) continue;
+    Reading* reading = channel.readers.find(reader->channel_reader());
     if (!reading || (reader->channel().empty() && reading->reader.live() == reader->has_read())) continue;
     const bool from_the_start = reading->reader.knows_starts() && reading->reader.starts().empty() &&
                                 (!record || record->first_number == 1);
@@ -295,8 +308,7 @@ void HistoryReaders::on_numbered_deadline(Time now, TopicState& topic) {
   for (auto& reader : topic.readers.numbered()) {
     if (reader->next_deadline() > now) continue;
     reader->on_deadline(now, topic.slot, topic.streams, peer_.cache, peer_.fx);
-    if (Reading* reading = topic.channel().readers.find(reader->id()))
-      reading->reader.set_room(now, reader->wants_numbers());
+    steer_channel(now, topic, *reader);
   }
 }
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Subscriptions that start in the history of a replicated topic, and their durable cursors.
-// A reader of a topic with an order channel has two parts with one id. A PastReader reads the channel, and a
-// NumberedReader fetches each payload shortly before its sequence number is due.
+// A topic with an order channel is read by a NumberedReader, for which a PastReader reads the channel.
 #pragma once
 
 #include <boato/result.hpp>
@@ -36,14 +35,14 @@ class HistoryReaders {
 
   // Reports changes of the reader's cursor, and starts the reader when the topic and the cursor are ready.
   void advance(Time now, TopicState& topic, Reading& reading);
-  // Starts the part of a numbered reader that reads the order channel.
-  void read_channel(Time now, TopicState& topic, NumberedReader& reader);
   // Passes what was read from the order channel to the numbered readers.
   void pass_numbers(Time now, TopicState& channel);
   void on_deadline(Time now, TopicState& topic);
   void on_numbered_deadline(Time now, TopicState& topic);
 
  private:
+  // Closes, starts or paces the reader of the order channel, as the numbered reader wishes.
+  void steer_channel(Time now, TopicState& topic, NumberedReader& reader);
   void report_cursor(Time now, TopicState& topic, Reading& reading);
   void start_numbered(Time now, TopicState& topic, Reading& reading);
   // `generation` is that of the number before `from`, if the reader is owed all that follows that event.

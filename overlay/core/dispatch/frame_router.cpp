@@ -58,7 +58,8 @@ bool is_anycast_offer(const PeerContext& peer, const LinkInfo& from, Bytes bytes
 bool is_loopback_kind(wire::Kind kind) {
   return (kind >= wire::Kind::past_ask && kind <= wire::Kind::cursor_tell) || kind == wire::Kind::nominate ||
          kind == wire::Kind::nominated || kind == wire::Kind::trimmed || kind == wire::Kind::vote_request ||
-         kind == wire::Kind::vote_reply || kind == wire::Kind::ended;
+         kind == wire::Kind::vote_reply || kind == wire::Kind::ended || kind == wire::Kind::index_read ||
+         kind == wire::Kind::index_page;
 }
 
 }  // namespace
@@ -468,6 +469,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
       return f.fields < wire::width<wire::LongPastRead> ? to<wire::PastRead>(history_, f)
                                                         : to<wire::LongPastRead>(history_, f);
     case Kind::past_give: return on_past_give(f);
+    case Kind::index_read: return to<wire::IndexRead>(history_, f);
+    case Kind::index_page: return to<wire::IndexPage>(history_, f);
     case Kind::trimmed: return to<wire::Trimmed>(history_, f);
     case Kind::cursor_ask: return to<wire::CursorAsk>(history_, f);
     case Kind::cursor_tell: return to<wire::CursorTell>(history_, f);

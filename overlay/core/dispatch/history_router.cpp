@@ -65,6 +65,7 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::Trimmed& mess
 // A replica that has not caught up cannot tell a reader where streams begin. It does answer a state transfer,
 // which merges the answers of a quorum.
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastAsk& message) {
+  if (wire::is_reserved_reader(message.reader)) return peer_.reject_malformed(from);
   TopicState* topic = find_served(from, message.topic);
   if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
@@ -75,6 +76,7 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastAsk& mess
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& message, std::uint64_t window) {
+  if (wire::is_reserved_reader(message.reader)) return peer_.reject_malformed(from);
   TopicState* topic = find_served(from, message.topic);
   if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
@@ -82,6 +84,23 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastRead& mes
   if (!read.where.empty() && !may_filter(peer_, from.peer, topic->name, read.where)) read.where = {};
   if (!topic->history_server->teller.on(from, read, topic->replication->holder->kept(), peer_.fx, window))
     peer_.reject_malformed(from);
+}
+
+// Every member may read an order channel.
+void HistoryRouter::on(const LinkInfo& from, const wire::IndexRead& message) {
+  if (wire::is_reserved_reader(message.reader)) return peer_.reject_malformed(from);
+  TopicState* channel = find_served(from, message.channel);
+  if (!channel || !channel->is_channel() || !channel->on_disk() || !channel->replication->is_whole())
+    return IndexServer::decline(from.id, message, peer_.fx);
+  send_floor(from, *channel);
+  channel->history_server->index.on(from.id, message, channel->id, peer_.fx);
+}
+
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::IndexPage& message, const EventRef& body) {
+  TopicState* channel = find_open(from, message.channel);
+  if (!channel) return;
+  NumberedReader* reader = channel->application_topic().readers.find_numbered(ReaderId{message.reader});
+  if (reader && !reader->on(now, from, message, body.bytes())) peer_.reject_malformed(from);
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::CursorAsk& message) {

@@ -19,11 +19,13 @@ class HistoryRouter {
   void on(Time now, const LinkInfo& from, const wire::LongPastRead& message) {
     on(now, from, message, message.window);
   }
+  void on(const LinkInfo& from, const wire::IndexRead& message);
   void on(Time now, const LinkInfo& from, const wire::CursorAsk& message);
   void on(Time now, const LinkInfo& from, const wire::Trimmed& message);
   // Answers to this peer's requests.
   void on(Time now, const LinkInfo& from, const wire::PastTell& message);
   void on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body);
+  void on(Time now, const LinkInfo& from, const wire::IndexPage& message, const EventRef& body);
   void on(Time now, const LinkInfo& from, const wire::CursorTell& message);
 
  private:

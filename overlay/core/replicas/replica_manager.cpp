@@ -24,7 +24,7 @@ namespace {
 
 Retention retention_of(const TopicState& topic) {
   const Contract& contract = topic.contract();
-  if (contract.hold == Hold::checkpoint) return {.pinned = true};
+  if (contract.hold == Hold::checkpoint) return {.pinned = true, .is_order_channel = topic.is_channel()};
   // Where voters decide, `--from last` reads the log, so its newest batch must stay there.
   const bool evicts_newest = topic.on_disk() && !wire::is_decided(contract) && !topic.is_channel();
   // Damage to a packed row costs all its events, so another replica must be able to repair it.
@@ -35,7 +35,8 @@ Retention retention_of(const TopicState& topic) {
           contract.hold == Hold::cursors,
           evicts_newest,
           false,
-          packs};
+          packs,
+          topic.is_channel()};
 }
 
 // In a compacted topic, the next checkpoint applies the start.

@@ -160,6 +160,12 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
     if (trimmed.history_server) trimmed.history_server->trimmer.on_read(now, wish.ranges.front(), answer);
     return true;
   }
+  if (wish.index_generation > 0) {
+    const TopicRecord* record = peer_.directory.find(topic.application_topic().tag);
+    const auto was_voter = [&](const PeerId& peer) { return record && record->had(peer); };
+    topic.history_server->index.on_read(wish, answer, was_voter, peer_.slabs, peer_.fx);
+    return true;
+  }
   if (wish.reader != ReaderId{}) {
     if (wish.to == LinkId{} || peer_.links.find(wish.to))
       topic.history_server->teller.on_read(wish, answer, topic.replication->holder->kept(), peer_.fx);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/engine/disk.hpp"
 
+#include "overlay/order/merged_runs.hpp"
+#include "overlay/order/number_index.hpp"
 #include "overlay/stream/stream.hpp"
 
 #include <algorithm>
@@ -22,7 +24,8 @@ bool Disk::append(const AppendBatch& op) {
   const Seq last{op.first.raw() + op.count - 1};
   if (last <= stream.floor) return true;
   const Bytes bytes = op.bytes.bytes();
-  const auto [at, fresh] = stream.batches.try_emplace(op.first, Batch{last, {bytes.begin(), bytes.end()}});
+  const auto [at, fresh] = stream.batches.try_emplace(
+      op.first, Batch{last, {bytes.begin(), bytes.end()}, topic.arrived.size() + 1});
   if (!fresh) return std::ranges::equal(at->second.bytes, bytes);
   topic.arrived.push_back({key, op.first, clock_});
   topic.events += op.count;
@@ -201,6 +204,33 @@ std::vector<StoredTopic> Disk::state() const {
   return state;
 }
 
+std::optional<Announcement> Disk::Stream::announcement(Seq seq) const {
+  auto at = batches.upper_bound(seq);
+  if (at == batches.begin() || (--at)->second.last < seq) return std::nullopt;
+  return parse_announcement(at->second.bytes, at->second.place);
+}
+
+// The index lacks the newest announcements and has short pages, so that small worlds change their source
+// often.
+std::vector<StoredNumbers> Disk::Topic::numbers(const ReadWish& wish) const {
+  constexpr std::size_t unindexed = 3, page_blocks = 4;
+  std::multimap<std::uint64_t, StoredNumbers> by_end;
+  for (const auto& [key, stream] : streams) {
+    std::vector<NumberBlock> blocks;
+    for (auto batch = stream.announcement(next(stream.floor));
+         batch && batch->place + unindexed <= arrived.size();
+         batch = stream.announcement(next(batch->events.last)))
+      extend_blocks(blocks, *batch);
+    for (const NumberBlock& block : blocks)
+      if (block.generation() == wish.index_generation && block.end() > wish.start.value)
+        by_end.emplace(block.end(), StoredNumbers{key.publisher, merge_runs(block.runs, {})});
+  }
+  std::vector<StoredNumbers> page;
+  for (auto& [end, block] : by_end)
+    if (page.size() < page_blocks) page.push_back(std::move(block));
+  return page;
+}
+
 std::pair<ReadAnswer, std::vector<std::vector<std::byte>>> Disk::read(const ReadWish& wish) const {
   ReadAnswer answer;
   std::vector<std::vector<std::byte>> batches;
@@ -211,6 +241,12 @@ std::pair<ReadAnswer, std::vector<std::vector<std::byte>>> Disk::read(const Read
     answer.ended = topic.read(*wish.ended);
     return {answer, batches};
   }
+  if (wish.index_generation > 0) return {{.numbers = topic.numbers(wish)}, {}};
+  const auto announcement = [&](const StreamSpan& span, Seq seq) {
+    const auto stream = topic.streams.find({span.publisher, span.incarnation});
+    return stream == topic.streams.end() ? std::nullopt : stream->second.announcement(seq);
+  };
+  if (wish.seeks_number()) return {seek_number(wish, announcement), {}};
   std::size_t bytes = 0;
   if (wish.place > 0) {
     std::size_t at = std::max<std::size_t>(wish.place - 1, topic.oldest);

@@ -6,6 +6,7 @@
 
 #include "overlay/base/rng.hpp"
 #include "overlay/effects/effects.hpp"
+#include "overlay/order/run_search.hpp"
 #include "overlay/replica/stored.hpp"
 
 #include <cstddef>
@@ -24,6 +25,7 @@ class Disk {
   struct Batch {
     Seq last;
     std::vector<std::byte> bytes;
+    std::uint64_t place = 0;
   };
 
   void ask(Persist persist) { waiting_.push_back(std::move(persist)); }
@@ -68,6 +70,7 @@ class Disk {
     std::map<Seq, Batch> batches;
 
     [[nodiscard]] StoredStream state(const StreamKey& key) const;
+    [[nodiscard]] std::optional<Announcement> announcement(Seq seq) const;
   };
   struct Arrival {  // its place is its index + 1
     StreamKey key;
@@ -85,6 +88,7 @@ class Disk {
     std::map<ListPosition, EndedEntry> ended;
     std::optional<HoldFrom> hold;  // as the process that runs has said
     [[nodiscard]] EndedAnswer read(const EndedQuery& query) const;
+    [[nodiscard]] std::vector<StoredNumbers> numbers(const ReadWish& wish) const;
     [[nodiscard]] bool needs(const StreamKey& stream, Seq last) const;
   };
   void retain(const TopicId& id, Topic& topic, Persisted& answer);
