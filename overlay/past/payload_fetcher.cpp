@@ -18,6 +18,7 @@ StreamTag PayloadFetcher::tag_of_stream(const PeerId& publisher, Incarnation inc
 
 void PayloadFetcher::on_progress() {
   denied_by_.reset();
+  unknown_at_.clear();
   asks_next_only_ = false;
 }
 
@@ -129,19 +130,45 @@ void PayloadFetcher::end_request(Time now, const LinkInfo& from, bool has_helped
   pause_until_ = has_helped || (is_own && reachable_replicas() > 1) ? now : now + context_.config.hole_wait;
 }
 
+// True: the replica has not said so before.
+bool PayloadFetcher::note_unknown(StreamTag stream, const PeerId& replica, std::uint64_t configuration) {
+  if (std::exchange(unknown_in_, configuration) != configuration || unknown_at_.size() > 2 * asked_tags_max)
+    unknown_at_.clear();
+  auto& replicas = unknown_at_[stream];
+  const std::size_t before = replicas.count();
+  return replicas.set(*context_.set.index_of(replica)).count() > before;
+}
+
+// A quorum has stored each committed event. If a quorum does not know its stream, one replica has thus
+// forgotten it, which it does only after all its events have expired.
+void PayloadFetcher::expire_forgotten() {
+  for (std::size_t i = 0; i < std::min(queue_.runs().size(), asked_tags_max); ++i) {
+    const NumberedRun& run = queue_.runs()[i];
+    if (const auto at = unknown_at_.find(run.stream);
+        at != unknown_at_.end() && at->second.count() >= context_.set.quorum() && !buffer_.key_of(run.stream))
+      buffer_.add_expired(run.stream, {run.first, run.last()});
+  }
+}
+
 bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastTell& tell) {
   std::vector<StreamSpan> spans;
   if (!read_spans(tell.spans, spans)) return false;
+  bool has_new_denial = false;
   for (const StreamSpan& span : spans) {
+    if (const StreamTag unknown{span.incarnation.raw()}; span == unknown_stream(unknown)) {
+      has_new_denial |= note_unknown(unknown, from.peer, tell.configuration);
+      continue;
+    }
     const StreamTag stream = tag_of_stream(span.publisher, span.incarnation);
     buffer_.set_key(stream, {span.publisher, span.incarnation});
     if (buffer_.entries() < context_.config.runs_max)
       answer_has_news_ |= buffer_.add_expired(stream, {Seq{1}, span.from});
   }
+  if (has_new_denial) expire_forgotten();
   if (!awaits(from.id)) return true;
   extend_timeout(now);
   const bool knows_key = !queue_.empty() && buffer_.key_of(queue_.front().stream);
-  if (!tell.more) end_request(now, from, knows_key, !knows_key);
+  if (!tell.more) end_request(now, from, knows_key || has_new_denial, !knows_key);
   return true;
 }
 

@@ -13,6 +13,7 @@
 
 #include <bitset>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -53,6 +54,8 @@ class PayloadFetcher {
   [[nodiscard]] std::vector<StreamSpan> missing_spans(const StreamSet& streams, std::size_t buffer_max);
   [[nodiscard]] std::optional<LinkId> choose_replica();
   [[nodiscard]] std::string unnamed_streams(const StreamSet& streams);
+  [[nodiscard]] bool note_unknown(StreamTag stream, const PeerId& replica, std::uint64_t configuration);
+  void expire_forgotten();
   void extend_timeout(Time now) { timeout_ = now + 2 * context_.config.again_after; }
   void end_request(Time now, const LinkInfo& from, bool has_helped, bool denies);
 
@@ -68,6 +71,8 @@ class PayloadFetcher {
   bool own_store_lacks_ = false;
   bool asks_next_only_ = false;  // A replica has lacked the next event.
   std::bitset<wire::voters_max> denied_by_;
+  std::map<StreamTag, std::bitset<wire::voters_max>> unknown_at_;
+  std::uint64_t unknown_in_ = 0;  // the configuration of those replicas
   std::size_t turn_ = 0;
 };
 

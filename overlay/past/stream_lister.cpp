@@ -48,6 +48,8 @@ void StreamLister::tell_requested(LinkId to, const Answer& answer, const KeptStr
   for (const StreamTag tag : unpack_tags(answer.start.after))
     if (const KeptStream* stream = kept.find(tag))
       spans.push_back(answer.span_of(stream->key, stream->floor, stream->stored.highest()));
+    else if (kept.list.end > 0 && kept.knows(tag))
+      spans.push_back(unknown_stream(tag));
   answer.send(to, spans, false, fx);
 }
 

@@ -38,4 +38,7 @@ inline constexpr std::size_t asked_tags_max = 512;
   return tags;
 }
 
+// In the answer of a replica that forgets expired streams: it does not have this one.
+[[nodiscard]] inline StreamSpan unknown_stream(StreamTag tag) { return {{}, Incarnation{tag.raw()}, {}, {}}; }
+
 }  // namespace boato

@@ -47,6 +47,20 @@ TEST(OldLog, ARequestCannotPassForAReadOfTheReplica) {
   EXPECT_EQ(replica.links().find(link), nullptr);
 }
 
+// The order channel retains twice as many entries as the topic.
+TEST(OldLog, TheEventsOfForgottenPublishersHaveExpired) {
+  CoreConfig config;
+  config.streams.ended_kept = config.streams.expired_kept = config.streams.ended_at_once = 2;
+  config.streams.tombstones_kept = config.sequencer.disk_streams_kept = 4;
+  config.cache.age_max = std::chrono::seconds{2};
+  DiskGuests guests{config, {.order = Order::total, .retain_count = 20}};
+  while (guests.events < 40) ASSERT_TRUE(guests.run(guests.events));
+  guests.lab.pass(std::chrono::seconds{10});
+  ASSERT_LT(guests.stored_streams(1), 35U);
+  EXPECT_THAT(guests.replay(), testing::SizeIs(20));
+  EXPECT_THAT(guests.lab.at(DiskGuests::subscriber).gaps, testing::IsEmpty());
+}
+
 }  // namespace
 
 }  // namespace boato::lab
