@@ -32,7 +32,10 @@ class TopicReaders {
   void remove_numbered(ReaderId id);
   // Removes the closed readers whose cursor is saved, or whose time for saving it is over.
   void remove_closed(Time now);
-  void remove_all_plain() { plain_.clear(); }
+  void remove_all() {
+    plain_.clear();
+    numbered_.clear();
+  }
 
   void on_link_up(Time now);
   void on_link_down(Time now, const LinkInfo& link);

@@ -159,7 +159,7 @@ void TopicManager::leave_all(Time now) {
   for (const auto& open : topics_.all()) {
     TopicState& topic = topics_.edit(*open);
     topic.uses.clear();
-    topic.readers.remove_all_plain();
+    topic.readers.remove_all();
     if (!topic.role.joined()) continue;
     rosters_.leave(now, topic);
     if (TotalOrder* total = topic.delivery.total()) total->end();
