@@ -137,6 +137,10 @@ void DurabilityChecker::check_end() const {
 }
 
 void DurabilityChecker::check_member_receipts(const SimPeer& publisher) const {
+  // The only survivor cannot tell crashes from a partition, and a peer that is cut off gets no receipt.
+  if (std::ranges::none_of(cluster_.peers,
+                           [&](const SimPeer& peer) { return peer.up() && &peer != &publisher; }))
+    return;
   for (const SimTopic& topic : cluster_.topics) {
     const TopicRecord* record = topic.created ? publisher.core().directory().find(topic.tag) : nullptr;
     if (!record || !record->replicas.empty() || record->contract.reliability == Reliability::unreliable)
