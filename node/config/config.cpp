@@ -252,7 +252,8 @@ Options Config::options(AttributeSet& memory) const {
   for (const ConfigKey& spec : config_keys()) {
     const bool passed = spec.key.substr(0, 7) == "limits." || spec.key.substr(0, 9) == "replicas." ||
                         spec.key.starts_with("access.") || spec.key == "interest.routed" ||
-                        spec.key == "node.site" || spec.key == "node.keep_alive" ||
+                        spec.key == "node.site" || spec.key.starts_with("node.removals_") ||
+                        spec.key == "node.repair_wait_max" || spec.key == "node.keep_alive" ||
                         spec.key.starts_with("outbox.") || spec.key == "network.open" ||
                         spec.key == "network.advertise" || spec.key == "network.relay" ||
                         spec.key == "network.punch" || spec.key == "network.discover";
