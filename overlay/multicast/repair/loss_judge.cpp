@@ -232,9 +232,16 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
+    const bool is_unknown = context_.on_disk && !is_committed && !has_expired &&
+                            !(*inquiry.publisher && holders_.entry_of((*inquiry.publisher)->publisher));
+    // Any member may remember a publisher that this replica has never seen, and then sends its entry.
+    if (is_unknown && inquiry.subject.kind == Kind::holes && is_disk_replica() && !context_.decided)
+      for (const RingMember& member : context_.roster.routers())
+        if (const PeerId& id = member.record->id;
+            !context_.replicas->has(id) && context_.links.find(id) && !inquiry.has_abstained(id))
+          peers.push_back(id);
     // A single replica may remember a publisher that this reader has never seen.
-    if (context_.on_disk && inquiry.subject.kind == Kind::stored && !is_committed && !has_expired &&
-        !(*inquiry.publisher && holders_.entry_of((*inquiry.publisher)->publisher)))
+    if (is_unknown && inquiry.subject.kind == Kind::stored)
       std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
                            [&](const PeerId& replica) { return may_know_publisher(inquiry, replica); });
   }
