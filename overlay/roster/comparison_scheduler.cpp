@@ -49,8 +49,10 @@ void ComparisonScheduler::on_contact(Time now, const RecordRef& contact, Effects
   unknown_.probe(now, fx);
 }
 
-void ComparisonScheduler::on_link_up(const LinkInfo& link, Effects& fx) {
-  if (ctx_.status.ready() && unknown_.contains(link.peer)) send_roster_digest(ctx_, link.id, fx);
+void ComparisonScheduler::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
+  if (!ctx_.status.ready() || !unknown_.resume(now, link.peer)) return;
+  send_roster_digest(ctx_, link.id, fx);
+  if (compare_at_ == never) compare_within(now, ctx_.config.digest_every);
 }
 
 // New mesh neighbours compare their rosters. The one with the smaller key begins. Under churn it waits,
@@ -70,7 +72,7 @@ void ComparisonScheduler::on_mesh_up(Time now, LinkId link, Effects& fx) {
 void ComparisonScheduler::on_deadline(Time now, Effects& fx) {
   if (now >= after_burst_at_) compare_at_ = std::exchange(after_burst_at_, never);
   if (now < compare_at_) return;
-  compare_at_ = unknown_.empty() ? never : now + ctx_.rng.jitter(ctx_.config.digest_every);
+  compare_at_ = unknown_.has_probes(now) ? now + ctx_.rng.jitter(ctx_.config.digest_every) : never;
   if (follows_failure(now) && !ctx_.links.is_congested())
     compare_at_ = now + ctx_.rng.jitter(ctx_.config.digest_after_news);
   const LinkId link = mesh_.empty() ? ctx_.random_member_link() : mesh_[ctx_.rng.below(mesh_.size())];

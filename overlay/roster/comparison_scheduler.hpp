@@ -29,7 +29,7 @@ class ComparisonScheduler {
   void on_roster_changed(Time now, UpdateSource source, std::size_t new_members);
   // The directory lists `contact`, and the roster is ready.
   void on_contact(Time now, const RecordRef& contact, Effects& fx);
-  void on_link_up(const LinkInfo& link, Effects& fx);
+  void on_link_up(Time now, const LinkInfo& link, Effects& fx);
   void on_mesh_up(Time now, LinkId link, Effects& fx);
   void on_mesh_down(LinkId link) { std::erase(mesh_, link); }
   void on_deadline(Time now, Effects& fx);

@@ -115,7 +115,7 @@ void RosterMachine::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
   suspicions_.on_link_up(link.peer);
   accuser_.on_link_up(link.peer);
   reaper_.on_link_up(link, fx);
-  scheduler_.on_link_up(link, fx);
+  scheduler_.on_link_up(now, link, fx);
   joiner_.on_link_up(now, link.peer, fx);
 }
 

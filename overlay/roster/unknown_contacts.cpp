@@ -19,9 +19,9 @@ bool UnknownContacts::add(Time now, const RecordRef& contact) {
 // A dial may fail, and a new link may be replaced before the comparison ends. Probes therefore repeat until
 // the contact is known or its time is over.
 void UnknownContacts::probe(Time now, Effects& fx) {
-  std::erase_if(probes_, [&](const Probe& p) { return p.until <= now || known(*p.contact); });
+  std::erase_if(probes_, [&](const Probe& p) { return known(*p.contact); });
   for (Probe& p : probes_) {
-    if (p.next > now) continue;
+    if (p.next > now || p.until <= now) continue;
     p.next = now + ctx_.config.digest_every;
     if (const LinkInfo* link = ctx_.links.find(p.contact->id))
       send_roster_digest(ctx_, link->id, fx);
@@ -30,8 +30,15 @@ void UnknownContacts::probe(Time now, Effects& fx) {
   }
 }
 
-bool UnknownContacts::contains(const PeerId& peer) const {
-  return std::ranges::any_of(probes_, [&](const Probe& p) { return p.contact->id == peer; });
+bool UnknownContacts::resume(Time now, const PeerId& peer) {
+  const auto probe = std::ranges::find(probes_, peer, [](const Probe& p) { return p.contact->id; });
+  if (probe == probes_.end()) return false;
+  if (probe->until <= now) probe->until = now + ctx_.config.reach_out_for;
+  return true;
+}
+
+bool UnknownContacts::has_probes(Time now) const {
+  return std::ranges::any_of(probes_, [&](const Probe& p) { return now < p.until; });
 }
 
 bool UnknownContacts::known(const MemberRecord& contact) const {

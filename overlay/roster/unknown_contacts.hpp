@@ -19,8 +19,9 @@ class UnknownContacts {
   [[nodiscard]] bool add(Time now, const RecordRef& contact);
   // Dials each contact that is due, or starts a comparison with it.
   void probe(Time now, Effects& fx);
-  [[nodiscard]] bool contains(const PeerId& peer) const;
-  [[nodiscard]] bool empty() const { return probes_.empty(); }
+  // A new link resumes the probes of its peer, however long ago they ended. False: it is no unknown contact.
+  bool resume(Time now, const PeerId& peer);
+  [[nodiscard]] bool has_probes(Time now) const;
 
   void check_invariants() const;
 
