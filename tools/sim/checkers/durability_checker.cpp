@@ -44,6 +44,7 @@ void DurabilityChecker::on_receipt(const SimPeer& publisher, const TakenNotice& 
   Acknowledged& events = acknowledged_[{topic->index, publisher.stream()}];
   if (events.voters.empty())
     events.voters.assign(record->replicas.voters().begin(), record->replicas.voters().end());
+  events.last_voters.assign(record->replicas.voters().begin(), record->replicas.voters().end());
   add_acknowledged(events, range);
 }
 
@@ -111,11 +112,14 @@ void DurabilityChecker::on_notice(const SimPeer& peer, const TopicNotice& notice
 }
 
 bool DurabilityChecker::majority_lost(const Acknowledged& events) const {
-  const auto lost = std::ranges::count_if(events.voters, [&](const PeerId& voter) {
-    const SimPeer* peer = cluster_.peers.find_machine(voter);
-    return !peer || cluster_.disks.was_wiped(peer->index());
-  });
-  return static_cast<std::size_t>(lost) > (events.voters.size() - 1) / 2;
+  const auto lacks_majority = [&](const std::vector<PeerId>& voters) {
+    const auto lost = std::ranges::count_if(voters, [&](const PeerId& voter) {
+      const SimPeer* peer = cluster_.peers.find_machine(voter);
+      return !peer || cluster_.disks.was_wiped(peer->index());
+    });
+    return static_cast<std::size_t>(lost) > (voters.size() - 1) / 2;
+  };
+  return lacks_majority(events.voters) || lacks_majority(events.last_voters);
 }
 
 bool DurabilityChecker::majority_wiped(const Acknowledged& events) const {

@@ -25,6 +25,7 @@ class DurabilityChecker {
   struct Acknowledged {
     std::vector<SeqRange> ranges;
     std::vector<PeerId> voters;  // These were the topic's voters at the first receipt.
+    std::vector<PeerId> last_voters;
   };
   using AcknowledgedStreams = std::map<std::pair<std::uint32_t, StreamKey>, Acknowledged>;
 
