@@ -143,8 +143,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   // The oldest batch; false: empty, and the next event marks the outbox again.
   bool take(Batch& batch, SlabPool& slabs);
   // Passes the few events that are new in the only waiting batch to `send`. True: they were sent, the batch
-  // stays
-  // open, and the next event marks the outbox again.
+  // stays open, and the next event marks the outbox again.
   [[nodiscard]] bool preview(const std::function<bool(Bytes events, Seq first)>& send);
   [[nodiscard]] bool has_previews() const { return previewed_events_ > 0; }
   // Nothing is accepted any more.

@@ -108,8 +108,8 @@ void ReplicaStorage::store(Time now, TopicState& topic, StreamTag stream, const 
   const bool needs_entry = voter && voter->log().numbered(key) < events.first && log.lacks(stream, events);
   log.keep(now, stream, batch, bytes, journal_of(topic), peer_.fx);
   if (!needs_entry || log.lacks(stream, events)) return;
-  constexpr std::size_t delayed_bytes_max = std::size_t{16}
-                                            << 10;  // A longer write gains from an early start.
+  // A longer write gains from an early start.
+  constexpr std::size_t delayed_bytes_max = std::size_t{16} << 10;
   if (!voter->is_leader() && bytes.size() <= delayed_bytes_max) disk_journal_.defer_last();
   if (!voter->is_leader() || disk_journal_.is_full() || disk_journal_.is_stalled(now) ||
       topic.ordering->scan.running())
