@@ -10,6 +10,7 @@ CREATE TABLE ended(topic INTEGER, position INTEGER, tag INTEGER, stream INTEGER,
                    PRIMARY KEY(topic, position)) WITHOUT ROWID;
 CREATE INDEX ended_tags ON ended(topic, tag);
 CREATE INDEX ended_streams ON ended(stream);
+UPDATE store SET format = 4;
 )sql";
 
 EndedRow take_ended(const Statement& from) {

@@ -348,7 +348,7 @@ void LogStore::evacuate() {
 // The format is durable before the first packed row, which an older release would take for one batch.
 void LogStore::pack() {
   if (no_room_ || !packer_.has_work() || !flush()) return;
-  if (db_.number("SELECT format FROM store") < store_format && db_.run("BEGIN IMMEDIATE") &&
+  if (db_.number("SELECT format FROM store") < packed_store_format && db_.run("BEGIN IMMEDIATE") &&
       allow_packed_rows(db_))
     db_.commit_with_sync();
   const std::uint64_t packed = begin() ? packer_.step() : 0;
@@ -558,8 +558,7 @@ void LogStore::add_ended_table(std::span<const Persist> batches) {
                                [](const PersistOp& op) { return std::holds_alternative<ListEnded>(op); });
   };
   if (has_ended_table_ || no_room_ || std::ranges::none_of(batches, has_entries) || !flush()) return;
-  has_ended_table_ = db_.run("BEGIN IMMEDIATE") && allow_packed_rows(db_) && EndedTable::create(db_) &&
-                     db_.commit_with_sync();
+  has_ended_table_ = db_.run("BEGIN IMMEDIATE") && EndedTable::create(db_) && db_.commit_with_sync();
   if (!has_ended_table_) roll_back();
 }
 

@@ -11,8 +11,9 @@
 
 namespace boato {
 
-inline constexpr std::int64_t wal_store_format = 2;  // A store keeps it until it packs rows.
-inline constexpr std::int64_t store_format = 3;      // a database of a newer format is left alone
+inline constexpr std::int64_t wal_store_format = 2;     // A store keeps it until it packs rows.
+inline constexpr std::int64_t packed_store_format = 3;  // A store keeps it until it lists ended streams.
+inline constexpr std::int64_t store_format = 4;         // a database of a newer format is left alone
 
 [[nodiscard]] std::string database_path(const std::string& folder);
 [[nodiscard]] std::string mark_path(const std::string& folder);

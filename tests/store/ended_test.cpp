@@ -68,7 +68,7 @@ TEST(EndedStreams, SurviveAPowerCutAndARescue) {
   lab.options.folder = "/d";
   ASSERT_TRUE(lab.open());
   EXPECT_EQ(lab.find(2).size(), 1U);
-  EXPECT_EQ(open_to_read("/d", lab.disk.vfs()).number("SELECT format FROM store"), 3);
+  EXPECT_EQ(open_to_read("/d", lab.disk.vfs()).number("SELECT format FROM store"), 4);
 }
 
 TEST(EndedStreams, AnAlteredEntryIsDamage) {
@@ -78,6 +78,17 @@ TEST(EndedStreams, AnAlteredEntryIsDamage) {
   ASSERT_TRUE(open_to_write("/d", lab.disk.vfs()).run("UPDATE ended SET last = 9 WHERE position = 2"));
   EXPECT_THAT(lab.damage(), testing::HasSubstr("ended streams"));
   EXPECT_FALSE(lab.reader().ended(test_path, {}));
+}
+
+// The fixture has three listed streams, and one block of an index by number.
+TEST(EndedStreams, AreReadFromTheFixtureOfFormat4) {
+  LogReader fixture{"tests/store/format4", nullptr};
+  const auto list = fixture.ended(test_path, {});
+  ASSERT_TRUE(list);
+  ASSERT_EQ(list->entries.size(), 3U);
+  EXPECT_EQ(list->entries[1].incarnation, Incarnation{2});
+  const auto runs = join_blocks(std::array{fixture.numbers(test_path, 7, 1, SIZE_MAX)->at(0).numbers}, 1);
+  EXPECT_EQ(runs, (std::vector<NumberedRun>{{7, 1, 1, StreamTag{9}, Seq{1}, 5}}));
 }
 
 }  // namespace
