@@ -87,7 +87,6 @@ void CausalOrder::forget(StreamIndex stream) {
   Way& way = way_of(stream);
   for (WaitId id : way.batches) {
     unlist(id);
-    std::erase(again_, id);
     waits_[id].causes.clear();
     free_.push_back(id);
   }
@@ -166,9 +165,10 @@ std::vector<CausalOrder::WaitId>& CausalOrder::list_of(const wire::Cause& cause)
   return stream ? way_of(*stream).awaited : strange_;
 }
 
-// The cause's stream may have become known since the batch was listed.
+// The cause's stream may have become known since the batch was listed, or may have been forgotten.
 void CausalOrder::unlist(WaitId id) {
   if (std::erase(list_of(waits_[id].causes.back()), id) == 0) std::erase(strange_, id);
+  std::erase(again_, id);
 }
 
 // --- waiting
@@ -231,7 +231,6 @@ void CausalOrder::retire(StreamIndex stream, Seq below, Effects& fx) {
     if (batches.empty() || waits_[batches.front()].first >= std::max(below, fifo_.next_of(stream))) return;
     const WaitId id = batches.front();
     unlist(id);
-    std::erase(again_, id);
     end(id, fx);
   }
 }
