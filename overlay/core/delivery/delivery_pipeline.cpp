@@ -49,8 +49,8 @@ bool follows_uncommitted(TopicState& topic, const LinkTable& links, StreamIndex 
 bool may_predate_subscription(TopicState& topic, const Puller::Lost& lost) {
   if (!topic.uses.delivers() || topic.delivery.total() || !topic.multicast.may_start_too_low()) return false;
   const Stream& stream = topic.streams[lost.stream];
-  return lost.expired ? !stream.named()
-                      : !topic.progress.has_received_below(lost.stream, stream.tag(), lost.range.first);
+  return !stream.named() ||
+         (!lost.expired && !topic.progress.has_received_below(lost.stream, stream.tag(), lost.range.first));
 }
 
 // Raises a replica's floor if the run commits a stored checkpoint.
