@@ -106,7 +106,6 @@ class StreamSet {
     Duration in_vain{0};  // ... which makes so long in all
     Hearsay hearsay{};
     bool is_retired = false;  // This peer may have delivered its events before, and refuses them.
-    Time missed_since = never;
   };
   [[nodiscard]] std::span<const Heard> heard() const { return heard_; }  // by rising tag
   [[nodiscard]] Heard* find_heard(StreamTag tag);
