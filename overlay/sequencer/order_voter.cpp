@@ -155,9 +155,11 @@ void OrderVoter::flush(Time now, Effects& fx) {
     progress_.update_own_match(status_.acknowledged());
   } while (committer_.commit_acknowledged());
   // A stream can only be forgotten when no entry names it, so a log with many streams keeps fewer entries.
+  // It keeps the unannounced ones, because a voter that gets a snapshot in their place cannot announce them.
   const SequencerConfig& config = context_.config;
-  log_.trim(log_.crowded() ? std::min<std::uint64_t>(config.log_entries, config.streams_max / 4)
-                           : config.log_entries);
+  const std::uint64_t unannounced = committer_.runs().empty() ? 0 : log_.tail() - committer_.consumed_lsn();
+  const std::uint64_t few = std::max<std::uint64_t>(config.streams_max / 4, unannounced);
+  log_.trim(log_.crowded() ? std::min<std::uint64_t>(config.log_entries, few) : config.log_entries);
   token_.rotate(now, fx);
   // Entries go first. They carry the status, so their receivers need no separate message.
   sender_.send(fx);
