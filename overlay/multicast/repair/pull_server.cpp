@@ -17,12 +17,14 @@ namespace boato {
 
 namespace {
 
-// A disk replica waits for a silent publisher, but one that has joined since then does not know of it.
+// A disk replica waits for a silent publisher, and so does every member of a topic without replicas. One that
+// has joined since then does not know of it.
 void introduce_silent_publisher(const MulticastContext& context, const PossibleHolders& holders,
                                 const Stream& stream, const LinkInfo& to, Effects& fx) {
-  if (!context.replicas || !context.on_disk || context.decided || context.to_all || !stream.named() ||
-      !context.replicas->has(to.peer))
-    return;
+  const bool waits = context.replicas ? context.on_disk && !context.decided && !context.to_all &&
+                                            context.replicas->has(to.peer)
+                                      : !to.leads_to_leaf();
+  if (!waits || !stream.named()) return;
   if (const Gone* gone = context.roster.find_gone(stream.key().publisher);
       gone && holders.may_run(stream.key()))
     fx.send(to.id, Flow::repair, loose_page(context.tag), context.slabs.copy(gone->last->statement()));
