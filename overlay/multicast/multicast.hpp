@@ -218,6 +218,9 @@ class Multicast {
   }
   // The caller passes these on to the delivery queue.
   [[nodiscard]] std::span<const Voucher::Moved> moved() const { return sparse_.moved(); }
+  [[nodiscard]] std::optional<SeqRange> filtered_before(StreamIndex stream, Seq event) const {
+    return voucher_.filtered_before(stream, event);
+  }
   [[nodiscard]] std::vector<FilteredRun> take_filtered() { return voucher_.take_filtered(); }
   [[nodiscard]] bool may_start_too_low() const { return start_positions_.may_be_too_low(); }
   [[nodiscard]] bool take_unconfirmed_loss() { return puller_.unconfirmed().take_unreported(); }

@@ -57,7 +57,7 @@ void PastReader::set_room(Time now, bool room) {
 }
 
 void PastReader::on_live(Time now, const wire::BatchView& batch, const EventRef& bytes, std::uint8_t hops,
-                         Effects& fx, const Stream* sparse) {
+                         Effects& fx, std::optional<SeqRange> filtered) {
   if (!begun()) return;
   ReadPositions& positions = parts_->positions;
   const StreamKey key{batch.publisher, batch.incarnation};
@@ -70,7 +70,7 @@ void PastReader::on_live(Time now, const wire::BatchView& batch, const EventRef&
     // A reader that has delivered all received events lacks only filtered ones. That does not hold before its
     // first event, because the topic may have started later than the reader.
     const bool is_current = position->done > position->start && position->known == position->done;
-    if (sparse && !state_.is_bounded && state_.has_room && is_current && sparse->accounted(hole))
+    if (filtered && filtered->holds(hole.first) && !state_.is_bounded && state_.has_room && is_current)
       parts_->output.report_gap(now, *position, hole.last, GapReason::not_for_you, fx);
     else if (BOATO_MUTANT(407))  // skips the hole between the history and the live events
       positions.advance(now, *position, hole.last);

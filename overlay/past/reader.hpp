@@ -14,6 +14,7 @@
 #include "overlay/wire/past_messages.hpp"
 
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -39,9 +40,9 @@ class PastReader {
   // Whether the owner can take more.
   void set_room(Time now, bool room);
 
-  // `sparse` is the batch's stream if this peer receives only the matching events of it.
+  // `filtered` are the numbers right before the batch that this peer has either received or not wanted.
   void on_live(Time now, const wire::BatchView& batch, const EventRef& bytes, std::uint8_t hops, Effects& fx,
-               const Stream* sparse = nullptr);
+               std::optional<SeqRange> filtered = {});
   // Repair has given these events up. No later event need reveal the gap.
   void on_missed(Time now, StreamTag stream, Seq upto, Effects& fx);
   // A live reader gets a gap for the time since it began.

@@ -80,7 +80,9 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   if (topic.is_channel()) return on_channel_batch(now, topic, arrived);
   const Stream& stream = topic.streams[arrived.stream];
   const bool may_skip = stream.sparse() && !topic.replica() && topic.contract().order != Order::causal;
-  const Stream* filtered = may_skip ? &stream : nullptr;
+  const auto filtered = may_skip && !topic.readers.plain().empty()
+                            ? topic.multicast.filtered_before(arrived.stream, arrived.batch.first)
+                            : std::nullopt;
   for (auto& reading : topic.readers.plain())
     if (reading->takes())
       reading->reader.on_live(now, arrived.batch, arrived.bytes, arrived.hops, peer_.fx, filtered);

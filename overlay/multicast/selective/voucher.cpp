@@ -34,6 +34,17 @@ Seq Voucher::whole_from(StreamIndex stream) const {
   return w ? w->whole_from : Seq{};
 }
 
+// The numbers below the start are accounted for too, although their events may match.
+std::optional<SeqRange> Voucher::filtered_before(StreamIndex stream, Seq event) const {
+  SeqRange run{next(whole_from(stream)), seq_before(event)};
+  if (run.first <= run.last)
+    context_.streams[stream].each_hole(run, [&](SeqRange hole) {
+      run.first = next(hole.last);
+      return true;
+    });
+  return run.first <= run.last ? std::optional{run} : std::nullopt;
+}
+
 // All members ask the same one: together no more often than it can bear.
 Duration Voucher::apart() const {
   return static_cast<std::int64_t>(context_.roster.receivers().size()) * context_.config.vouch_apart;
@@ -287,6 +298,7 @@ void Voucher::on_lacked(Time now, StreamIndex stream) {
   // The events of the last answer are here, so the next ones can be requested without a pause.
   if (w && w->resends && context_.streams[stream].frontier() >= w->answered) {
     w->resends = false;
+    if (w->answered > w->vouched) w->attempts = 0;
     w->vouched = std::max(w->vouched, w->answered);
     if (!context_.streams[stream].complete() || w->exists > context_.streams[stream].frontier()) w->due = now;
   }
@@ -395,6 +407,7 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
       return true;
     });
     for (const SeqRange& hole : unknown) pass(now, w.stream, hole);
+    if (!unknown.empty()) w.whole_from = std::max(w.whole_from, upto);
     w.vouched = s.frontier();
     moved.push_back({w.stream, {}});
     if (s.frontier() < known || !is_orphan) return false;

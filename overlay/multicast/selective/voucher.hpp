@@ -89,6 +89,8 @@ class Voucher {
   [[nodiscard]] Seq vouched(StreamIndex stream) const;
   // We take everything: from this number on we have had all of the stream, or know that it is lost.
   [[nodiscard]] Seq whole_from(StreamIndex stream) const;
+  // The run that ends before `event`, in which each event has arrived or does not match the filter.
+  [[nodiscard]] std::optional<SeqRange> filtered_before(StreamIndex stream, Seq event) const;
   // Who can be asked where a publisher is gone, or has forgotten: a replica; in a topic without them one that
   // takes everything. Null: there is none but us and `asker`.
   [[nodiscard]] const MemberRecord* one_that_has_all(const MemberRecord* asker = nullptr);
