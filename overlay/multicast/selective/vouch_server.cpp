@@ -56,7 +56,9 @@ void VouchServer::answer(Time now, const Request& request, Effects& fx) {
   // A replica in memory that began late has never had the earlier events. They have not expired.
   const KeptStream* kept = context_.kept ? context_.kept->find(held.tag) : nullptr;
   if (kept && kept->begins > next(held.upto) && kept->floor < kept->begins) {
-    if (own) redirect_to_replica(vouch, *requester, fx);
+    // All replicas may have begun late, so the request is passed on only a few times.
+    wire::Vouch passed = vouch;
+    if (own || ++passed.hops <= context_.replicas->size()) redirect_to_replica(passed, *requester, fx);
     return;
   }
 
