@@ -171,6 +171,7 @@ void LightTransport::on_look(Time now, std::uint32_t key) {
   Connection& c = connections_[connection];
   c.look_planned[end] = false;
   if (!c.open[end]) return;
+  if (c.refused[end]) plan_look(now, connection, end);  // The next report ends the lag.
   const Waiting waits = waiting(connection, end);
   tell_backlog(connection, end, waits.bytes[static_cast<std::size_t>(Flow::reliable)],
                waits.bytes[static_cast<std::size_t>(Flow::repair)]);
