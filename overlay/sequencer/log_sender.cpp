@@ -82,8 +82,8 @@ bool LogSender::needs_snapshot(Slot slot, std::uint64_t lsn) const {
 // position that the message covers.
 std::uint64_t LogSender::send_page(std::uint64_t after, std::span<const LinkId> to, Effects& fx) {
   if (after < log_.base()) {
-    send_snapshot(log_.committed(), to, fx);
-    return log_.committed();
+    send_snapshot(committer_.snapshot_lsn(), to, fx);
+    return committer_.snapshot_lsn();
   }
   after = std::min(after, log_.tail());
   std::uint64_t upto = after;
