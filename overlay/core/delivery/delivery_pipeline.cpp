@@ -65,6 +65,11 @@ void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   }
 }
 
+void tell_readers_of_unknown_loss(TopicState& topic, Effects& fx) {
+  for (auto& reading : topic.readers.plain())
+    if (reading->takes()) reading->reader.report_unknown_loss(fx);
+}
+
 }  // namespace
 
 // Delivery of a revived stream continues behind its tombstone. This must precede all other queue operations.
@@ -318,8 +323,7 @@ void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const 
   for (const Puller::Lost& lost : ranges) report_gap(now, topic, lost);
   if (!topic.multicast.take_unconfirmed_loss()) return;
   topic.multicast.report_unproven(now, peer_.fx);
-  for (auto& reading : topic.readers.plain())
-    if (reading->takes()) reading->reader.report_unknown_loss(peer_.fx);
+  tell_readers_of_unknown_loss(topic, peer_.fx);
 }
 
 void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
@@ -329,6 +333,8 @@ void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
   for (const Voucher::Moved& skip : skips)
     if (skip.lost.last > Seq{})
       report_gap(now, topic, {skip.stream, skip.lost, skip.expired, topic.streams[skip.stream].key()});
+  if (std::ranges::any_of(skips, &Voucher::Moved::has_unknown_loss))
+    tell_readers_of_unknown_loss(topic, peer_.fx);
   const bool is_ordered = topic.ordering || topic.contract().order == Order::causal;
   const bool has_moved = !skips.empty();
   if (topic.uses.delivers() && !is_ordered)

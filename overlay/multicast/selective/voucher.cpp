@@ -399,7 +399,8 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
          moved, verdict.expired);
     const Gone* gone = context_.roster.find_gone(s.key().publisher);
     const bool has_left = gone && (gone->last->flags & wire::flag_leaving) != 0;
-    if (has_doubt || (s.frontier() < upto && !has_left))
+    const bool has_unknown_loss = s.frontier() < upto && !has_left;
+    if (has_doubt || has_unknown_loss)
       report_unknown_loss(context_, std::min(std::exchange(w.doubt_since, never), w.whole_at), fx);
     std::vector<SeqRange> unknown;
     s.each_hole({next(s.frontier()), upto}, [&](SeqRange hole) {
@@ -409,7 +410,7 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
     for (const SeqRange& hole : unknown) pass(now, w.stream, hole);
     if (!unknown.empty()) w.whole_from = std::max(w.whole_from, upto);
     w.vouched = s.frontier();
-    moved.push_back({w.stream, {}});
+    moved.push_back({.stream = w.stream, .has_unknown_loss = has_unknown_loss});
     if (s.frontier() < known || !is_orphan) return false;
   } else if (!is_orphan || now - w.orphan_since < context_.config.vouch_orphans) {
     return false;

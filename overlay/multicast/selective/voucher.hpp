@@ -77,7 +77,8 @@ class Voucher {
   struct Moved {
     StreamIndex stream;
     SeqRange lost{};
-    bool expired = false;  // replicas have let go of it
+    bool expired = false;           // replicas have let go of it
+    bool has_unknown_loss = false;  // The stream has passed numbers whose events may have matched the filter.
   };
   // Adds nothing if it is not for us, or brings nothing new. Malformed ones are the caller's to refuse.
   void on(Time now, const wire::Vouched& m, std::vector<Moved>& moved, const FilteredCauses& causes = {});
