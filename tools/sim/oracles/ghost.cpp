@@ -129,6 +129,9 @@ void Ghost::filtered(Time now, std::uint32_t peer, std::uint32_t topic, const Fi
 
 void Ghost::said(Time now, std::uint32_t peer, std::int32_t says) {
   if (says_.size() <= peer) says_.resize(peer + std::size_t{1});
+  // Publishers need as long to learn a member's first value as to learn a changed one.
+  if (says_[peer].empty() && peer < open_.size() && !open_[peer].empty())
+    says_[peer].emplace_back(Time{}, -1);
   says_[peer].emplace_back(now, says);
 }
 
