@@ -305,7 +305,12 @@ class CatchingUp : public Holding {
   CatchingUp() {
     std::ranges::copy(peer(9).raw, secret.begin() + 32);  // the toy signature depends only on this half
     start_catch_up(true);
-    link(2);
+    link_source(2);
+  }
+
+  void link_source(std::uint8_t n) {
+    link(n);
+    links.edit(LinkId{n})->flags |= wire::flag_denials;
   }
 
   // The events of the newest request. The next reply answers it.
@@ -371,7 +376,7 @@ TEST_F(CatchingUp, DamageIsFinalOnlyWhenEveryReplicaLacksTheEvents) {
   reply(wire::past_last);
   EXPECT_EQ(catch_up->progress().damaged, 2U);
   EXPECT_TRUE(holder->kept().any_stored(stream, {Seq{4}, Seq{5}})) << "it must not deny them";
-  link(3);
+  link_source(3);
   wait();
   EXPECT_EQ(requested(), only(4, 5));
   reply(wire::past_last);
@@ -394,6 +399,17 @@ TEST_F(CatchingUp, NeitherALateNorADamagedAnswerProvesThatASourceLacksEvents) {
   requested();
   reply(wire::past_last);
   EXPECT_TRUE(has_all());
+}
+
+TEST_F(CatchingUp, ASourceThatCountsNoBatchesMustMarkEventsAsAbsent) {
+  links.edit(LinkId{2})->flags = 0;
+  catch_up->want(now, stream, key, Seq{3});
+  for (const bool is_marked : {false, true}) {
+    wait();
+    EXPECT_EQ(requested(), only(1, 3));
+    reply(wire::past_last | (is_marked ? unsigned{wire::past_absent} : 0U));
+    EXPECT_EQ(catch_up->has_all_of(std::array{peer(2)}, stream, Seq{3}), is_marked);
+  }
 }
 
 TEST_F(CatchingUp, AnExpiredEventClosesItsHoleAndLeavesEarlierEvents) {
