@@ -90,6 +90,7 @@ void ListFollower::on_page(const PeerId& source, ListPosition after, std::vector
   state_.due = entries.empty() ? never : context_.now;
   entries.resize(std::min(entries.size(), 2 * context_.peer.config.streams.ended_at_once));
   state_.page = std::move(entries);
+  state_.page_after = after;
   state_.source = source;
   state_.page_since = context_.now;
 }
@@ -177,6 +178,8 @@ void ListFollower::on_deadline() {
   state_.due = never;
   const bool is_replica = context_.topic.replica();
   if (!is_replica && !context_.topic.multicast.started()) state_.page.clear();
+  // A member that has become a replica must store the earlier entries first.
+  if (position() < state_.page_after) state_.page.clear();
   if (state_.page.empty()) return request();
   if ((is_replica && !store_page()) || !receive_page()) {
     state_.due =

@@ -15,6 +15,7 @@ namespace boato {
 struct EndedState {
   struct Following {
     std::vector<EndedEntry> page;  // These entries are being applied.
+    ListPosition page_after = 0;
     PeerId source, ahead;
     ListPosition known_end = 0;
     ListPosition owed_after = 0;  // The entries up to here are older than the subscriptions.
