@@ -30,16 +30,18 @@ void introduce_silent_publisher(const MulticastContext& context, const PossibleH
     fx.send(to.id, Flow::repair, loose_page(context.tag), context.slabs.copy(gone->last->statement()));
 }
 
-// A disk replica denies the newest events of a member, because the requester also asks that member. The
-// requester's roster may still lack it.
-void introduce_unlinked_publisher(const MulticastContext& context, const LossJudge& judge, StreamTag stream,
-                                  const LinkInfo& to, Effects& fx) {
-  if (!judge.is_disk_replica() || context.decided || context.to_all || to.leads_to_leaf()) return;
+// The requester also needs the publisher's denial, unless the publisher has left. It may have missed the
+// farewell. It may also lack the entry of a member whose newest events a disk replica denies.
+void name_publisher(const MulticastContext& context, const LossJudge& judge, StreamTag stream,
+                    const LinkInfo& to, Effects& fx) {
+  if (context.to_all || to.leads_to_leaf()) return;
   const auto key = judge.holders().publisher_of(stream);
   if (!key || key->publisher == context.self.id || context.links.find(key->publisher)) return;
-  if (const MemberRecord* member = context.roster.find(key->publisher);
-      member && member->incarnation == key->incarnation)
-    fx.send(to.id, Flow::control, loose_page(context.tag), context.slabs.copy(member->statement()));
+  const MemberRecord* entry = judge.holders().entry_of(key->publisher);
+  if (!entry || entry->incarnation != key->incarnation) return;
+  if ((entry->flags & wire::flag_leaving) != 0 ||
+      (judge.is_disk_replica() && !context.decided && context.roster.find(entry->id)))
+    fx.send(to.id, Flow::control, loose_page(context.tag), context.slabs.copy(entry->statement()));
 }
 
 // The first events of a range, if this replica has only later ones. Without their denial, a LossJudge must
@@ -86,7 +88,7 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
         static_cast<void>(undecided.add(stream, upto, ranges));
       return;
     }
-    introduce_unlinked_publisher(context_, judge_, stream, from, fx);
+    name_publisher(context_, judge_, stream, from, fx);
     if (missing.add(stream, upto, ranges)) return;
     flush_missing();
     static_cast<void>(missing.add(stream, upto, ranges));
