@@ -138,10 +138,10 @@ bool VouchScanner::in_flight(const Scan& state, const CachedBatch& cached, Seq s
   return ledger_.under_way(state.link->id, context_.tag, cached.bytes, seq);
 }
 
-// An event that is not here might match the filter, so the answer must end before it. A publisher that
-// answers from its cache alone has no holes.
+// An event that is not here might match the filter, so the answer must end before it. That holds for a
+// publisher too, whose cache may keep older batches and evict newer ones.
 void VouchScanner::exclude_unscanned(Scan& state) const {
-  const bool may_have_holes = !state.query.own || context_.kept != nullptr;
+  const bool may_have_holes = !state.query.own || context_.reliable;
   if (may_have_holes && !BOATO_MUTANT(mutant::vouches_for_missing_events))
     state.findings.vouched_upto = std::min(state.findings.vouched_upto, state.position);
 }
