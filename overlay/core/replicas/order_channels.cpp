@@ -259,6 +259,10 @@ void OrderChannels::report_stored(Time now, TopicState& topic) {
     const auto stored = [&]() -> const KeptStream& {
       return *r.holder->kept().find(peer_.stream_tag(topic.id, stream));
     };
+    // The first events may have expired while there was no quorum. Their numbers give the subscribers a gap.
+    if (!topic.transfers_state() && held.first > Seq{1} && log.numbered(stream) == Seq{} &&
+        !stored().lost.empty())
+      held.first = std::min(held.first, stored().lost.front().first);
     const bool has_list = r.holder->kept().list.end > 0;
     // The list of ended streams says which events of a forgotten stream have had their numbers.
     if (has_list && log.numbered(stream) == Seq{}) held.first = std::max(held.first, next(stored().listed));
