@@ -13,15 +13,22 @@ void recover_wiped_topics(World& world) {
                                                                                 : std::nullopt;
       if (!view || !view->has_lost_its_copy || !world.cluster().replicas.has_current_record(peer, topic))
         continue;
-      const auto wiped = std::ranges::count_if(view->replicas, [&](const PeerId& id) {
+      const auto was_wiped = [&](const PeerId& id) {
         return world.disks().was_wiped(world.peers().index_of(id));
-      });
-      // The lost disk may have been the only replica of the former configuration.
-      const bool all_lack_evidence = std::ranges::all_of(view->replicas, [&](const PeerId& id) {
-        const SimPeer* replica = world.peers().find_machine(id);
-        const auto other = replica && replica->serving() ? replica->core().topic(topic.tag) : std::nullopt;
-        return other && other->has_lost_its_copy;
-      });
+      };
+      const auto wiped = std::ranges::count_if(view->replicas, was_wiped);
+      // The lost disk may have been the only replica of the former configuration. Otherwise the replicas lack
+      // evidence only until their witnesses answer.
+      const wire::ReplicaSet former = peer.core().directory().find(topic.tag)->former();
+      const bool former_is_lost =
+          2 * std::ranges::count_if(former.voters(), was_wiped) >= std::ssize(former.voters());
+      const bool all_lack_evidence =
+          former_is_lost && std::ranges::all_of(view->replicas, [&](const PeerId& id) {
+            const SimPeer* replica = world.peers().find_machine(id);
+            const auto other =
+                replica && replica->serving() ? replica->core().topic(topic.tag) : std::nullopt;
+            return other && other->has_lost_its_copy;
+          });
       if ((2 * wiped < std::ssize(view->replicas) && !all_lack_evidence) ||
           !peer.core().recover_topic(peer.now(), view->name, peer.id()))
         continue;
