@@ -155,16 +155,16 @@ class Cleanup(EffectTest):
 
     def test_a_cursor_that_has_missed_a_tombstone_gets_a_gap(self) -> None:
         def gaps(cursor: str) -> list[Any]:
-            done = self.a.run("sub", "purged", "--durable", cursor, "--from", "beginning", "--exit-at-end", "--json")
+            done = self.a.run("sub", "buried", "--durable", cursor, "--from", "beginning", "--exit-at-end", "--json")
             return [(item["reason"], item["numbers"]) for item in done.objects() if item["t"] == "gap"]
 
-        self.create(self.a, "purged", **{POLICY: "compact", "delete.retention.ms": "0"})
-        self.put("purged", [b"x"], b"key")
+        self.create(self.a, "buried", **{POLICY: "compact", "delete.retention.ms": "0"})
+        self.put("buried", [b"x"], b"key")
         self.assertEqual(gaps("paused"), [])
-        self.client.produce("purged", batch([None], key=b"key"))
+        self.client.produce("buried", batch([None], key=b"key"))
         for _ in range(2):
-            kept = self.put("purged", [b"x"] * 40, b"other") + 39
-            until(lambda: self.stored("purged") == [kept], "a checkpoint")
+            kept = self.put("buried", [b"x"] * 40, b"other") + 39
+            until(lambda: self.stored("buried") == [kept], "a checkpoint")
         self.assertEqual(gaps("paused"), [("expired", [2, 2])])
         self.assertEqual(gaps("new"), [])
 
