@@ -44,7 +44,7 @@ ROOMS = {
     "overlay/request": ["overlay/peer_core"],
     "overlay/core": CORE[:-4],
     "overlay/peer_core": CORE[:-3],
-    "node/store": ["overlay/link", "overlay/stream", "node/util"],
+    "node/store": ["overlay/link", "overlay/order", "node/util"],
     "node/host": ["include", "node/loop", "node/store", "node/util"] + CORE,
     "node/util": ["include", "overlay/parse"],
     "node/loop": ["include"],
