@@ -94,10 +94,15 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   for (auto& reader : topic.readers.numbered()) reader->on_payload(now);
   if (!topic.uses.delivers()) return;
   topic.progress.count(arrived.fresh.events());
-  topic.progress.note_received(arrived.stream, stream.tag(), arrived.batch.last());
+  const std::size_t delivered = peer_.fx.deliveries().size();
   if (topic.ordering) topic.ordering->poll.on_event(now);
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
                           arrived.fresh.ranges(), peer_.fx);
+  // A restarted replica also receives events below the start of its subscription.
+  if (!topic.progress.has_received_below(arrived.stream, stream.tag(), arrived.batch.last()) &&
+      (peer_.fx.deliveries().size() > delivered || topic.delivery.total() ||
+       topic.delivery.explain(arrived.stream, arrived.batch.last())))
+    topic.progress.note_received(arrived.stream, stream.tag(), arrived.batch.last());
   // A total order would take the numbers that the batch has skipped for evicted ones.
   if (stream.sparse()) apply_skips(now, topic);
   release(now, topic);
