@@ -52,7 +52,8 @@ LossJudge::Verdict LossJudge::judge_holes(Time now, StreamTag stream, Seq upto) 
 
 bool LossJudge::is_cause_lost(Time now, StreamTag stream, Seq cause) {
   const auto index = context_.streams.find(stream);
-  const Seq known = index ? context_.streams[*index].highest() : Seq{};
+  const Tombstone* retired = context_.streams.retired().find(stream);
+  const Seq known = index ? context_.streams[*index].highest() : retired ? retired->frontier : Seq{};
   const Inquiry* inquiry = open(now, {stream, Kind::cause, cause},
                                 std::min(cause, Seq{known.raw() + context_.config.pull_numbers_max}));
   return inquiry && inquiry->lost >= inquiry->upto;
@@ -133,6 +134,9 @@ HaveEntry LossJudge::missing(const Inquiry& inquiry, Seq after) const {
   HaveEntry entry{subject.stream,
                   std::max({after, inquiry.lost, subject.is_repair() ? Seq{} : seq_before(subject.at)}),
                   {}};
+  if (const Tombstone* retired =
+          subject.is_repair() ? context_.streams.retired().find(subject.stream) : nullptr)
+    entry.upto = std::max(entry.upto, retired->frontier);
   if (entry.upto >= inquiry.upto) return entry;
   std::uint64_t room = 4 * context_.config.pull_numbers_max;
   const auto add = [&](SeqRange run) {
