@@ -18,8 +18,10 @@ constexpr std::size_t index_step_runs = 4096;
 }  // namespace
 
 void NumberIndexer::on_change(const TopicRow& topic, std::uint64_t announcements) {
-  if (!topic.retain.is_order_channel || (changes_[topic.id] += announcements) < index_after_announcements)
-    return;
+  if (!topic.retain.is_order_channel) return;
+  auto& changes = changes_[topic.id];
+  changes += announcements;
+  if (changes < index_after_announcements) return;
   changes_.erase(topic.id);
   due_.emplace(topic.id, topic.topic);
 }
