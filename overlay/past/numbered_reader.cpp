@@ -189,6 +189,11 @@ bool NumberedReader::skip_unannounced(Time now, Effects& fx) {
 bool NumberedReader::skip_lost(Time now, Effects& fx) {
   if (!(has_lost_ && fetcher_.was_denied()) && now - waits_since_ < context_.config.unsure_after)
     return false;
+  // The judge would request a second copy of what a thin link is still bringing.
+  const auto brings_answer = [&](const LinkInfo& link) {
+    return fetcher_.awaits(link.id) && is_answer_arriving(context_.links, link.id);
+  };
+  if (!fetcher_.was_denied() && std::ranges::any_of(context_.links.all(), brings_answer)) return false;
   SeqRange lost = buffer_.missing_start(queue_.front());
   lost.last = context_.lost_upto(now, queue_.front().stream, lost);
   if (lost.last < lost.first) return false;

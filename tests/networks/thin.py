@@ -43,7 +43,7 @@ class Thin(NetworkTest):
         before = link.received_at(link.device)
         for command in ("sub fifo --from beginning", "sub total --from beginning", "queue get jobs"):
             self.assertTrue(text in link.device.run(*command.split(), "--count", "1").ok().text, command)
-        self.assertLess(link.received_at(link.device) - before, 4.5 * len(text))
+        self.assertLess(link.received_at(link.device) - before, 3.5 * len(text))
 
     def test_an_alarm_overtakes_a_large_event(self):
         link = ThinLink(self.lab).start_nodes()
