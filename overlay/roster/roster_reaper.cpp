@@ -49,8 +49,10 @@ void RosterReaper::probe_tombstone(Time now, Effects& fx) {
   const std::size_t probers = ctx_.config.ghost_share;
   if (roster_.size() > probers && ctx_.rng.below(roster_.size()) >= probers) return;
   const Gone& gone = tombstones[ctx_.rng.below(tombstones.size())];
-  if (gone.accusers.size() > 0 && !roster_.is_leaf(*gone.last) && !ctx_.linked(gone.last->id))
-    fx.dial(dial_member(*gone.last));
+  if (gone.accusers.size() == 0 || roster_.is_leaf(*gone.last)) return;
+  // The first evidence or its refutation may have been lost with a replaced link.
+  if (const LinkInfo* link = ctx_.links.find(gone.last->id)) return on_link_up(*link, fx);
+  fx.dial(dial_member(*gone.last));
 }
 
 void RosterReaper::expire(Time now) {
