@@ -329,6 +329,9 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
       return replica != context_.self.id && std::ranges::count(peers, replica) == 0;
     });
   }
+  if (inquiry.subject.kind == Kind::stored && inquiry.subject.stream == context_.own_tag &&
+      awaits_publisher(now, context_.own_tag, inquiry.first))
+    denied = {};
   if (denied < inquiry.first) return ask(now, inquiry, std::move(peers), requests, fx);
   // The roster may lack a holder, and anti-entropy needs some rounds to find that one.
   const StreamTag stream = inquiry.subject.stream;
