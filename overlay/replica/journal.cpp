@@ -37,6 +37,7 @@ void Journal::set_retention(LogSlot log, const TopicId& topic, const Retention& 
 
 void Journal::save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word) {
   Write write{log, 0, SaveMeta{log, std::move(meta)}};
+  if (!failed_) saving_.insert(log);
   if (word > 0) write.purpose = Asked{tag, {}, {}, 0, 0, word};
   submit(std::move(write));
 }
@@ -114,10 +115,12 @@ void Journal::gather(Write&& write) {
   const auto index = static_cast<std::uint32_t>(ops_.size());
   if (const auto* asked = std::get_if<Asked>(&write.purpose)) next_.asked.emplace_back(index, *asked);
   if (auto* saved = std::get_if<Saved>(&write.purpose)) next_.saved.emplace_back(index, std::move(*saved));
+  if (std::holds_alternative<SaveMeta>(write.op)) next_.metas.push_back(write.log);
   ops_.push_back(std::move(write.op));
 }
 
 void Journal::release(const Waiting& done) {
+  for (const LogSlot log : done.metas) saving_.extract(log);
   for (const auto& [op, asked] : done.asked) {
     waiting_bytes_ -= asked.bytes;
     shares_.on_written(asked.log, asked.bytes, [this](Write&& due) { gather(std::move(due)); });
@@ -211,6 +214,7 @@ void Journal::fail() {
   shares_.clear();
   next_ = {};
   waiting_.clear();
+  saving_.clear();
   waiting_bytes_ = 0;
 }
 

@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -54,6 +55,8 @@ class Journal {
   // Kept with it: the topic's founding and who its replicas have been, so that both are known again when all
   // peers have restarted, and what this voter has promised.
   void save(LogSlot log, LogMeta meta, TopicTag tag, std::uint64_t word);
+  // Whether the store has yet to answer a save() of this log.
+  [[nodiscard]] bool is_saving(LogSlot log) const { return saving_.contains(log); }
   // One batch, checked by the caller. There is room (checked).
   void append(LogSlot log, const TopicId& topic, TopicTag tag, StreamTag stream, const wire::BatchView& batch,
               const EventRef& bytes, BatchKind kind = BatchKind::events, bool keeps_last_values = true);
@@ -149,6 +152,7 @@ class Journal {
     Time since{};
     std::vector<std::pair<std::uint32_t, Asked>> asked;  // by rising op
     std::vector<std::pair<std::uint32_t, Saved>> saved;
+    std::vector<LogSlot> metas;
   };
   struct Write {
     LogSlot log;
@@ -168,6 +172,7 @@ class Journal {
   std::vector<PersistOp> ops_;
   Waiting next_;
   std::deque<Waiting> waiting_;
+  std::multiset<LogSlot> saving_;
   std::size_t waiting_bytes_ = 0;
   std::uint64_t numbers_ = 0, dropped_in_ = 0;
   std::uint32_t slots_ = 0;

@@ -13,12 +13,18 @@ constexpr Duration survey_ask_every = std::chrono::milliseconds{50};
 constexpr Duration survey_dial_every = std::chrono::seconds{1};
 constexpr Duration survey_lifetime = std::chrono::seconds{10};
 
+// After a crash, this replica would need the former ones again, which may delete their copies on its word.
+bool has_unsynced_mark(const TopicState& topic) {
+  return (topic.replica() && topic.replication->journal->is_saving(topic.replication->holder->log())) ||
+         (topic.ordering && has_unsynced_mark(topic.channel()));
+}
+
 }  // namespace
 
 bool CatchUpSurvey::has_caught_up(Time now, TopicTag tag, std::uint64_t configuration) const {
   const TopicState* topic = topics_.find(tag);
   return topic && topic->replica() && topic->replication->number == configuration && !peer_.leaving &&
-         (!topic->on_disk() || topic->replication->journal->probe(now)) &&
+         (!topic->on_disk() || (topic->replication->journal->probe(now) && !has_unsynced_mark(*topic))) &&
          replica_state(now, *topic).is_current();
 }
 
