@@ -138,6 +138,8 @@ void Holder::ask_missing(Time now, KeptStream& kept, const wire::BatchView& batc
                          Journal& journal) {
   const SeqRange range{batch.first, batch.last()};
   const bool above_all = range.first > std::max(kept.asked_upto, kept.stored.highest());
+  // A slice of one event cannot be divided, but may lie within a larger one.
+  if (!above_all && batch.total() > batch.count && missing(kept, range).empty()) return;
   if (!batch.divisible() || above_all) return ask(now, kept, batch, bytes, journal);
   const std::vector<SeqRange> runs = missing(kept, range);
   if (runs.size() == 1 && runs.front() == range) return ask(now, kept, batch, bytes, journal);
