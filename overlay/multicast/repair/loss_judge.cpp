@@ -236,6 +236,12 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
+    // If the publisher is unknown, the member that has named the stream may reach it.
+    if (const StreamSet::Heard* heard = context_.streams.find_heard(inquiry.subject.stream);
+        heard && inquiry.subject.kind == Kind::holes && !is_committed && !has_expired && !*inquiry.publisher)
+      std::ranges::copy_if(holders_.members(), std::back_inserter(peers), [&](const PeerId& member) {
+        return heard->hearsay.repeats(ring_place(member), Seq{}) && !context_.links.find(member);
+      });
     const bool is_unknown = context_.on_disk && !is_committed && !has_expired &&
                             !(*inquiry.publisher && holders_.entry_of((*inquiry.publisher)->publisher));
     // Any member may remember a publisher that this replica has never seen, and then sends its entry.
