@@ -34,7 +34,9 @@ void VouchServer::on_store_read(Time now, const StreamSpan& span, const ReadAnsw
                                    std::make_move_iterator(tail.end())};
   waiting_.erase(tail.begin(), tail.end());
   for (const Waiting& waiting : ready) {
-    Request request{waiting.message, {}, false, &result};
+    wire::Vouch message = waiting.message;
+    message.held = waiting.held;
+    Request request{message, {}, false, &result};
     if (HaveReader{waiting.held}.next(request.held)) answer(now, request, fx);
   }
 }
