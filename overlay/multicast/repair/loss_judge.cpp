@@ -30,6 +30,13 @@ LossJudge::Inquiry* LossJudge::open(Time now, const Subject& subject, Seq upto) 
   if (inquiries_.size() >= inquiries_max && !inquiries_.contains(subject)) return nullptr;
   const auto [at, added] = inquiries_.try_emplace(subject, Inquiry{subject, upto, now, now});
   if (added) due_ = std::min(due_, now + (subject.is_repair() ? inquiry_interval : inquiry_answer_delay));
+  // A refused connection says nothing about a later process. The judge dials again.
+  if (const auto index = added ? context_.streams.find(subject.stream) : std::nullopt) {
+    const StreamKey& key = context_.streams[*index].key();
+    if (const MemberRecord* entry = holders_.entry_of(key.publisher);
+        entry && entry->incarnation < key.incarnation)
+      holders_.on_alive(key.publisher);
+  }
   at->second.unasked = {};
   return &at->second;
 }
@@ -236,12 +243,11 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
-    // If the publisher is unknown, the member that has named the stream may reach it.
-    if (const StreamSet::Heard* heard = context_.streams.find_heard(inquiry.subject.stream);
-        heard && inquiry.subject.kind == Kind::holes && !is_committed && !has_expired && !*inquiry.publisher)
-      std::ranges::copy_if(holders_.members(), std::back_inserter(peers), [&](const PeerId& member) {
-        return heard->hearsay.repeats(ring_place(member), Seq{}) && !context_.links.find(member);
-      });
+    // A leader still sends its announcements to replicas whose disks are full.
+    if (context_.to_all && context_.on_disk && inquiry.subject.kind == Kind::stored)
+      if (const auto leader = holders_.publisher_of(inquiry.subject.stream);
+          leader && context_.links.find(leader->publisher) && holders_.may_run(*leader))
+        peers.push_back(leader->publisher);
     const bool is_unknown = context_.on_disk && !is_committed && !has_expired &&
                             !(*inquiry.publisher && holders_.entry_of((*inquiry.publisher)->publisher));
     // Any member may remember a publisher that this replica has never seen, and then sends its entry.

@@ -44,6 +44,11 @@ std::optional<StreamKey> PossibleHolders::publisher_of(StreamTag stream) const {
 bool PossibleHolders::may_run(const StreamKey& process) const {
   const Gone* gone = context_.roster.find_gone(process.publisher);
   if (!gone) return publisher_is_present(context_.roster, context_.links, process);
+  // The events of a restarted publisher can arrive without its new entry.
+  if (const LinkInfo* link = context_.links.find(process.publisher);
+      gone->last->incarnation < process.incarnation)
+    return link ? link->incarnation == process.incarnation
+                : std::ranges::count(ended_, process.publisher) == 0;
   return gone->last->incarnation == process.incarnation && !has_ended(process.publisher);
 }
 
