@@ -11,7 +11,7 @@ void Checkers::on_process_end(const SimPeer& peer) {
 void Checkers::on_reader_opened(const SimReader& reader) {
   history_.on_reader_opened(reader);
   const std::uint32_t topic = cluster_.topics[reader.topic].ghost_index;
-  ghost_.opened(cluster_.now(), reader.process.peer, topic, reader.id);
+  ghost_.opened(cluster_.now(), reader.process.peer, topic, reader.id, reader.durable);
   if (reader.filter) ghost_.filtered(cluster_.now(), reader.process.peer, topic, *reader.filter, reader.id);
 }
 

@@ -101,10 +101,10 @@ std::string Ghost::name(const Stream& stream, std::uint64_t seq) const {
          std::to_string(topics_[stream.topic].label);
 }
 
-void Ghost::opened(Time now, std::uint32_t peer, std::uint32_t topic, ReaderId reader) {
+void Ghost::opened(Time now, std::uint32_t peer, std::uint32_t topic, ReaderId reader, std::size_t durable) {
   if (session_of(peer, topic, reader) != none) return;
   const auto session = static_cast<std::uint32_t>(sessions_.size());
-  sessions_.push_back({peer, topic, now, never, never, {}, reader});
+  sessions_.push_back({peer, topic, now, never, never, {}, reader, durable});
   open_[peer].push_back(session);
   topics_[topic].sessions.push_back(session);
 }
@@ -273,7 +273,12 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
     // A filtering subscriber gets no gap for expired events that it would not have received.
     const Duration retention = topics_[topic].contract.retain_for;
     const bool has_expired = retention > Duration{0} && now - record.at >= retention;
-    const bool across_gap = long_faults_end_ && (has_expired || s.gaps.has_gap_after(record.at));
+    const auto shares_gap = [&](std::uint32_t other) {
+      return sessions_[other].durable == s.durable && sessions_[other].gaps.has_gap_after(record.at);
+    };
+    const bool across_gap =
+        long_faults_end_ && (has_expired || s.gaps.has_gap_after(record.at) ||
+                             (s.durable > 0 && std::ranges::any_of(topics_[topic].sessions, shares_gap)));
     if (topics_[topic].causal() && !before(topic).delivered(peer, place_of(session), at, seq) &&
         record.at > topics_[topic].forgot && !late && !across_gap)
       bad("causal", name(stream, seq) + " was delivered after an event that it causally precedes");

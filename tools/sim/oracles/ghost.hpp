@@ -93,7 +93,8 @@ class Ghost {
                           std::optional<std::uint32_t> label = {});
   void add_peer(std::uint32_t peer, const PeerId& id);
 
-  void opened(Time now, std::uint32_t peer, std::uint32_t topic, ReaderId reader = {});
+  void opened(Time now, std::uint32_t peer, std::uint32_t topic, ReaderId reader = {},
+              std::size_t durable = 0);
   void ready(Time now, std::uint32_t peer, TopicTag tag, ReaderId reader = {});
   void filtered(Time now, std::uint32_t peer, std::uint32_t topic, const Filter& filter,
                 ReaderId reader = {});
@@ -222,6 +223,7 @@ class Ghost {
     Time opened{}, ready = never, ended = never;
     std::vector<std::pair<Time, Filter>> filters{};  // since when; none: everything
     ReaderId reader{};
+    std::size_t durable = 0;  // The sessions of one durable subscription share this number.
     GapLedger gaps{};
   };
   struct Bits {
