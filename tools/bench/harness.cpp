@@ -117,7 +117,7 @@ bool Sending::run(const std::function<bool(std::span<const std::byte>)>& send) {
       while ((now = now_ns()) < due)
         if (!work.spins) std::this_thread::sleep_for(std::chrono::nanoseconds{due - now});
       trace_start(sent);
-    } else if ((now = now_ns()) >= end) {
+    } else if (sent % 64 == 0 && now_ns() >= end) {  // A clock reading per event would slow a fast system.
       break;
     }
     stamp(now, sent);
