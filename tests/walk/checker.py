@@ -22,13 +22,21 @@ from record import IMPLICIT, NEVER, Contract, Ending
 
 Fault = namedtuple("Fault", "rule topic text")
 QUORUM_LEVELS = ("stored", "ordered", "all")
+DRAIN_SECONDS = 8
+
+
+def is_drain_disturbed(record, run):
+    """A hand-over needs the other nodes. If it does not finish, the stopping node exits with 6."""
+    absences = [span for other in record.nodes if other is not run
+                for span in [(other.ended, other.ended), *other.pauses]]
+    return any(began < run.ended + DRAIN_SECONDS and until >= run.ended for began, until in absences + record.cuts)
 
 
 def check(record):
     faults = [Fault("node", "", text) for text in record.troubles]
     for run in record.nodes:
         allowed = (None, 0, 8, -9) if run.signalled else (None,)
-        if run.code not in allowed:
+        if run.code not in allowed and not (run.code == 6 and run.signalled and is_drain_disturbed(record, run)):
             faults.append(Fault("node", "", f"{run.name} ended with {run.code}"))
     names = {item.topic for item in record.events + record.changes} | set(record.endings)
     for name in sorted(names):

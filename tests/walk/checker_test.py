@@ -358,6 +358,12 @@ class Checking(unittest.TestCase):
         self.a.code = 0
         self.expect("node")
 
+    def test_only_another_fault_excuses_an_unfinished_hand_over(self):
+        self.a.code, self.a.signalled, self.a.ended = 6, True, self.tick()
+        self.expect("node")
+        self.kill(self.b)
+        self.expect()
+
     def test_a_node_must_not_crash_when_it_stops(self):
         self.a.code, self.a.signalled = -6, True
         self.expect("node")
