@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """Topics and receipts through start-up, restarts, growth and cuts, on real processes."""
+import base64
 import os
 import shutil
 import signal
@@ -138,6 +139,19 @@ class Lifecycle(LabTest):
         self.assertEqual(sorted(a.topics()), ["ledger", "notes"])
         self.assertEqual(a.info("notes")["contract"]["order"], "causal")
         self.assertEqual(a.info("ledger")["contract"]["min_replicas"], 1)
+
+    def test_a_removal_is_forgotten_as_configured(self):
+        a = self.lab.node("a", "--set", "node.removals_for=1s", "--set", "node.removals_kept=0", disk=True)
+
+        def catalog_after_removal(topic):
+            self.done(a.run("topic", "create", topic))
+            self.done(a.run("topic", "rm", topic))
+            with open(self.lab.path("a/catalog")) as catalog:
+                return b"".join(base64.b64decode(line[6:]) for line in catalog if line.startswith("topic "))
+
+        self.assertIn(b"older-topic", catalog_after_removal("older-topic"))
+        # Only further changes make the node rewrite its catalog.
+        until(lambda: b"older-topic" not in catalog_after_removal("other"), "the removal is forgotten", within=120)
 
     def test_a_damaged_catalog_is_named(self):
         a = self.lab.node("a", disk=True)
