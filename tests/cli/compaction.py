@@ -100,6 +100,14 @@ class Compaction(LabTest):
         receipt = a.run("pub", "t", "again", "-k", "cold", "--producer", "p", "--sequence", "40", "--json").ok()
         self.assertTrue(receipt.objects()[0]["duplicate"])
 
+    def test_a_stored_checkpoint_names_its_purged_tombstone(self):
+        with tarfile.open(os.path.join(os.path.dirname(FIXTURE), "compacted-purged.tar.xz")) as archive:
+            archive.extractall(self.lab.folder)
+        a = self.lab.node("a", disk=True)
+        self.assertEqual(history(a, "t"), [(42, "other", "x")])
+        items = a.run("sub", "t", "--durable", "paused", "--exit-at-end", "--json").objects()
+        self.assertEqual([(gap["reason"], gap["numbers"]) for gap in items if gap["t"] == "gap"], [("expired", [2, 2])])
+
 
 class KeysAndValues(LabTest):
     def test_the_commands(self):
