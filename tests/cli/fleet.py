@@ -268,6 +268,7 @@ class Stops(FleetTest):
         def numbered(node):
             items = node.run("sub", "ledger", "--from", "beginning", "--exit-at-end", "--json", *WAIT).ok().objects()
             return tuple((item["number"], item["payload"]) for item in items if item["t"] == "event")
+        until(lambda: "lost-2" in dict(numbered(c)).values(), "the missed events get new numbers")
         until(lambda: len(set(map(numbered, nodes))) == 1, "all nodes serve one history")
         self.assertLessEqual({"first", "lost-1", "lost-2", "second", "last"}, {text for _, text in numbered(c)})
 
