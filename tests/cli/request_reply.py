@@ -112,7 +112,7 @@ class RequestReply(LabTest):
     def test_a_responder_that_exits_sends_all_its_replies_first(self):
         """The requesting node is stopped while the replies are made, so they exceed what the link takes."""
         gate, made = pathlib.Path(self.lab.path("gate")), pathlib.Path(self.lab.path("made"))
-        script = f"echo >>{made}; until [ -e {gate} ]; do sleep 0.02; done; head -c 900000 /dev/zero; echo >>{made}"
+        script = f"head -c 900000 /dev/zero; echo >>{made}; until [ -e {gate} ]; do sleep 0.1; done; echo >>{made}"
         responder = self.reply(self.guest, "large", "sh", "-c", script, options=("-C", "12", "--jobs", "12"))
         requests = [self.start_req(A, "large", "x") for _ in range(12)]
         until(lambda: made.exists() and len(made.read_text()) == 12, "all jobs run")
