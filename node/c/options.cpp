@@ -79,6 +79,13 @@ std::optional<Start> parse_start_option(std::string_view text) {
   return start ? std::optional{*start} : std::nullopt;
 }
 
+// The fields of a contract are options in this API, and programs match that message.
+Error as_option_error(Error error) {
+  constexpr std::string_view unknown = "a contract has no field";
+  if (error.detail.starts_with(unknown)) error.detail.replace(0, unknown.size(), "there is no option");
+  return error;
+}
+
 }  // namespace
 
 Result<PeerOptions> peer_options(boato_options given) {
@@ -103,7 +110,7 @@ Result<Declaration> contract_options(boato_options given) {
   if (reader.has("partitions")) reader.read_number("partitions", declaration.partitions.emplace());
   const Json fields = reader.take_rest();
   const auto contract = contract_from(fields);
-  if (!contract) return contract.error();
+  if (!contract) return as_option_error(contract.error());
   declaration.contract = declared_by(*contract, fields);
   return reader.finish(std::move(declaration));
 }
