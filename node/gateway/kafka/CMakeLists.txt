@@ -27,7 +27,6 @@ boato_gateway(kafka
     metadata_api.cpp
     offsets_log.cpp
     partition.cpp
-    read_ahead.cpp
     records.cpp
     replica_watch.cpp
     requests.cpp

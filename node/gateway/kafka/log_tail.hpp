@@ -11,7 +11,7 @@
 
 namespace boato::gateway::kafka {
 
-// The memory that all tails and read-aheads of a gateway share.
+// The memory that all tails of a gateway share.
 struct CacheBudget {
   std::size_t bytes_max = 0;
   std::atomic<std::size_t> bytes{0};

@@ -102,8 +102,6 @@ void Partition::wake_watchers() {
 void Partition::unfollow() {
   tail_.reset();
   unclaimed_.reset();
-  readers_.clear();
-  older_readers_.clear();
   subscription_ = {};
 }
 
@@ -114,19 +112,18 @@ void Partition::read(std::int64_t offset, std::size_t bytes_max, std::function<b
   }
   if (FetchedBatch nothing; failed_ && waits_ >= stalled_reads_max) return static_cast<void>(done(nothing));
   begin_wait();
-  const auto idle = (readers_.contains(offset) ? readers_ : older_readers_).extract(offset);
-  const auto reader = idle ? idle.mapped() : std::make_shared<ReadAhead>(log_, budget_);
-  loop_.spawn(reader->read(offset, bytes_max), [self = shared_from_this(), tail = tail_, reader, offset,
-                                                bytes_max, done = std::move(done)](FetchedBatch batch) {
-    self->end_wait(batch.code == Code::not_leader_or_follower);
-    // With another tail, the reader may belong to a removed topic.
-    if (batch.more && tail == self->tail_) {
-      self->readers_.emplace(batch.next, reader);
-      self->loop_.spawn(ReadAhead::prepare(reader, bytes_max));
-    }
-    if (!done(batch) && batch.count > 0 && tail == self->tail_)
-      self->unclaimed_.emplace(offset, std::move(batch));
-  });
+  loop_.spawn(read_batch(offset, bytes_max),
+              [self = shared_from_this(), tail = tail_, offset, done = std::move(done)](FetchedBatch batch) {
+                self->end_wait(batch.code == Code::not_leader_or_follower);
+                // With another tail, the batch may belong to a removed topic.
+                if (!done(batch) && batch.count > 0 && tail == self->tail_)
+                  self->unclaimed_.emplace(offset, std::move(batch));
+              });
+}
+
+Async<FetchedBatch> Partition::read_batch(std::int64_t offset, std::size_t bytes_max) {
+  const Fetched page = co_await read_history(*log_, offset, bytes_max);
+  co_return co_await loop_.work([&] { return encode_fetched(page, bytes_max); });
 }
 
 void Partition::begin_wait() {
@@ -166,7 +163,6 @@ bool Partition::sweep() {
   if (index_wanted_ > 0) --index_wanted_;
   if (tail_wanted_ > 0 && watchers_.empty()) --tail_wanted_;
   if (tail_) tail_->age();
-  older_readers_ = std::exchange(readers_, {});
   if (tail_ && tail_wanted_ == 0) unfollow();
   return !tail_ && followers_.empty() && !publishing_ && appends_wanted_ == 0 && index_wanted_ == 0;
 }

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "node/gateway/kafka/appender.hpp"
-#include "node/gateway/kafka/read_ahead.hpp"
+#include "node/gateway/kafka/log_tail.hpp"
 #include "node/gateway/kafka/time_index.hpp"
 #include "node/loop/loop.hpp"
 
@@ -47,9 +47,7 @@ class Partition : public std::enable_shared_from_this<Partition> {
     Subscription subscription;
   };
 
-  using ReadAheads =
-      std::multimap<std::int64_t, std::shared_ptr<ReadAhead>>;  // by the offset that each expects
-
+  Async<FetchedBatch> read_batch(std::int64_t offset, std::size_t bytes_max);
   void begin_wait();
   void end_wait(bool failed);
   void publish_queued();
@@ -70,7 +68,6 @@ class Partition : public std::enable_shared_from_this<Partition> {
   int first_holds_ = 0;  // for so many more sweeps
   std::shared_ptr<LogTail> tail_;
   Subscription subscription_;
-  ReadAheads readers_, older_readers_;  // between two fetches; the older ones since before the last sweep
   std::vector<std::function<void(Code)>> followers_;
   std::vector<std::weak_ptr<Loop::Task>> watchers_;
   std::optional<std::pair<std::int64_t, FetchedBatch>> unclaimed_;  // with its offset
