@@ -100,13 +100,48 @@ class Compaction(LabTest):
         receipt = a.run("pub", "t", "again", "-k", "cold", "--producer", "p", "--sequence", "40", "--json").ok()
         self.assertTrue(receipt.objects()[0]["duplicate"])
 
-    def test_a_stored_checkpoint_names_its_purged_tombstone(self):
+
+class PurgedTombstones(LabTest):
+    """In the fixtures, the cursor `paused` has taken number 1, and number 2 was a tombstone."""
+
+    def original(self):
         with tarfile.open(os.path.join(os.path.dirname(FIXTURE), "compacted-purged.tar.xz")) as archive:
             archive.extractall(self.lab.folder)
-        a = self.lab.node("a", disk=True)
+        return self.lab.node("a", disk=True)
+
+    def restored(self, backup=os.path.join(os.path.dirname(FIXTURE), "backup-3")):
+        node = self.lab.resources.enter_context(Lab()).node("r", disk=True)
+        node.run("restore", backup).ok()
+        return node
+
+    def compact(self, node, updates):
+        update(node, "t", [("other", "y")] * updates)
+        until(lambda: len(history(node, "t")) < 20, "a checkpoint")
+
+    def expect_one_gap(self, node):
+        for cursor, gaps in (("paused", [("expired", [2, 2])]), ("new", [])):
+            items = node.run("sub", "t", "--durable", cursor, "--from", "beginning", "--exit-at-end", "--json")
+            self.assertEqual([(gap["reason"], gap["numbers"]) for gap in items.objects() if gap["t"] == "gap"], gaps)
+
+    def test_a_stored_checkpoint_names_its_purged_tombstone(self):
+        a = self.original()
         self.assertEqual(history(a, "t"), [(42, "other", "x")])
-        items = a.run("sub", "t", "--durable", "paused", "--exit-at-end", "--json").objects()
-        self.assertEqual([(gap["reason"], gap["numbers"]) for gap in items if gap["t"] == "gap"], [("expired", [2, 2])])
+        self.expect_one_gap(a)
+
+    def test_the_third_backup_format_names_it(self):
+        self.expect_one_gap(self.restored())
+
+    def test_it_survives_a_second_restore_and_the_next_compaction(self):
+        self.restored().run("backup", self.lab.path("saved")).ok()
+        node = self.restored(self.lab.path("saved"))
+        self.compact(node, 100)
+        self.expect_one_gap(node)
+
+    def test_it_survives_a_restore_as_a_checkpoint(self):
+        a = self.original()
+        self.compact(a, 4200)
+        a.run("backup", self.lab.path("saved")).ok()
+        self.expect_one_gap(self.restored(self.lab.path("saved")))
 
 
 class KeysAndValues(LabTest):

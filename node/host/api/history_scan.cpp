@@ -1,9 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/history_scan.hpp"
 
+#include "node/host/api/peer_impl.hpp"
 #include "node/host/delivery/shared_batch.hpp"
 
 namespace boato {
+namespace {
+
+Result<void> read_purged(Peer& peer, Subscription& subscription, std::uint64_t& purged) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  const auto found = impl.common->inbox.call([&] {
+    const Feed* feed =
+        impl.host->topics().subscriptions().find_feed(&SubscriptionAccess::state(subscription));
+    return feed && feed->compacted ? feed->compacted->purged() : 0;
+  });
+  if (!found) return Error{Errc::closed, "the peer is closed"};
+  purged = *found;
+  return {};
+}
+
+}  // namespace
 
 Result<void> error_of_scan(const Status& status) {
   if (status.kind == Status::Kind::topic_refused) return Error{Errc::not_allowed, status.detail};
@@ -22,7 +38,8 @@ Result<void> scan_history(Peer& peer, std::string_view topic, const HistoryScan&
     if (!items) return items.error();
     for (const Item& item : *items) {
       const Status* status = std::get_if<Status>(&item);
-      if (status && status->kind == Status::Kind::live) return {};
+      if (status && status->kind == Status::Kind::live)
+        return scan.purged ? read_purged(peer, *subscription, *scan.purged) : Result<void>{};
       if (status && status->kind == Status::Kind::no_quorum && scan.from_minority) continue;
       if (auto taken = status ? error_of_scan(*status) : on_item(item); !taken) return taken;
     }

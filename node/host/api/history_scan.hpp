@@ -14,6 +14,7 @@ struct HistoryScan {
   Duration stall_max = std::chrono::hours{24};  // without a new item
   bool from_minority = false;
   Start from = Start::beginning();
+  std::uint64_t* purged = nullptr;  // It receives the newest tombstone that compaction has removed.
 };
 
 // `on_item` gets the events and the gaps. Errors: no_quorum, not_allowed, timeout, and those of `on_item`.

@@ -4,6 +4,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
@@ -11,14 +12,15 @@
 namespace boato::backup {
 namespace {
 
-constexpr std::string_view file_magic = "boato-backup-2\n", first_magic = "boato-backup-1\n",
-                           any_version = "boato-backup-";
+constexpr std::string_view file_magic = "boato-backup-3\n", any_version = "boato-backup-";
+constexpr std::array<std::string_view, 3> readable_magics{"boato-backup-1\n", "boato-backup-2\n", file_magic};
 constexpr std::uint64_t number_max = std::uint64_t{1} << 60;
 constexpr std::size_t record_bytes_max = wire::payload_bytes_limit + (std::size_t{1} << 20);
 
 void write_fields(queue::Writer& out, const Rule& rule) { out.blob(rule.statement); }
 void write_fields(queue::Writer& out, const Section& section) { out.text(section.topic); }
 void write_fields(queue::Writer& out, const LastNumber& last) { out.number(last.number); }
+void write_fields(queue::Writer& out, const Purged& purged) { out.number(purged.number); }
 
 void write_fields(queue::Writer& out, const Declaration& declaration) {
   const Contract& contract = declaration.contract;
@@ -83,7 +85,8 @@ Record read_record(queue::Reader& in) {
     case 5: return Cursor{in.text(), in.number()};
     case 6: return Queued{in.text(), in.duration(), in.duration(), queue::Message::read(in)};
     case 7: return LastValue{read_stored(in)};
-    default: return Summary{in.at_most(number_max), in.number()};
+    case 8: return Summary{in.at_most(number_max), in.number()};
+    default: return Purged{in.at_most(number_max)};
   }
 }
 
@@ -149,7 +152,7 @@ Result<void> FileWriter::finish() {
 Result<Digest> read_file(const InputFile& file, const OnRecord& on_record) {
   TopicFileInput in{file};
   if (const std::string_view first = text(in.take(file_magic.size()));
-      first != file_magic && first != first_magic)
+      std::ranges::count(readable_magics, first) == 0)
     return file_error(file, in,
                       first.starts_with(any_version) ? "was written by a newer version of boato"
                                                      : "is neither a backup nor a queue export");

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // The file of a backup or of an exported queue.
-//   "boato-backup-2\n" | records | a length of 0 | the digest of all that precedes it (see TopicFileDigest)
+//   "boato-backup-3\n" | records | a length of 0 | the digest of all that precedes it (see TopicFileDigest)
 //   record: length u32 | kind, which is its index in Record | its fields (see overlay/queue/codec.hpp)
-// Format 1 has no IDs of events, no LastValue and no Summary.
+// Format 1 has no IDs of events, no LastValue and no Summary. Formats 1 and 2 have no Purged.
 #pragma once
 
 #include <boato/result.hpp>
@@ -50,6 +50,11 @@ struct LastNumber {
   std::uint64_t number = 0;
 };
 
+// The newest tombstone that compaction has removed. It follows LastNumber.
+struct Purged {
+  std::uint64_t number = 0;
+};
+
 struct Cursor {
   std::string_view name;
   // The first event that it has not taken: its sequence number, or else its place in the section from 1 on.
@@ -68,7 +73,7 @@ struct Summary {
 };
 
 using Record =
-    std::variant<Rule, Declaration, Section, Stored, LastNumber, Cursor, Queued, LastValue, Summary>;
+    std::variant<Rule, Declaration, Section, Stored, LastNumber, Cursor, Queued, LastValue, Summary, Purged>;
 
 void encode_record(const Record& record, queue::Buffer& buffer);
 // The result has views into the bytes.

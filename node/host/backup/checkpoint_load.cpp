@@ -7,9 +7,10 @@
 
 namespace boato::backup {
 
-CheckpointLoad::CheckpointLoad(Peer& peer, Topic topic)
+CheckpointLoad::CheckpointLoad(Peer& peer, Topic topic, std::uint64_t purged)
     : self_{peer.id()},
       part_bytes_max_{std::min(std::size_t{96} << 10, PeerAccess::impl(peer).common->payload_max)},
+      purged_{purged},
       topic_{std::move(topic)} {}
 
 Result<void> CheckpointLoad::add(const Stored& stored) {
@@ -29,7 +30,8 @@ Result<void> CheckpointLoad::publish_part(std::uint64_t upto, std::uint64_t keep
   const queue::Buffer payload = std::exchange(part_, {upto}).encode();
   events_.clear();
   part_bytes_ = 0;
-  const PublishOptions options{.content_type = compacted_part_type, .keep_from = keep_from};
+  PublishOptions options{.content_type = compacted_part_type, .keep_from = keep_from};
+  if (purged_ > 0) options.attributes.push_back({purged_attribute, static_cast<std::int64_t>(purged_)});
   for (const auto until = std::chrono::steady_clock::now() + stall_max;;) {
     auto sent = TopicAccess::try_publish(topic_, payload, options, target_nobody(), payload.size());
     if (sent || sent.error().code != Errc::would_block || std::chrono::steady_clock::now() > until)

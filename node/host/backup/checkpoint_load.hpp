@@ -10,7 +10,7 @@ namespace boato::backup {
 // The topic's log must begin behind the last number of the backup. The events keep their IDs.
 class CheckpointLoad {
  public:
-  CheckpointLoad(Peer& peer, Topic topic);
+  CheckpointLoad(Peer& peer, Topic topic, std::uint64_t purged);
 
   [[nodiscard]] Result<void> add(const Stored& stored);
   [[nodiscard]] Result<void> finish(std::uint64_t last_number);
@@ -20,6 +20,7 @@ class CheckpointLoad {
 
   const PeerId self_;
   const std::size_t part_bytes_max_;
+  const std::uint64_t purged_;  // See purged_attribute.
   Topic topic_;
   CompactedPart part_;
   std::deque<queue::Buffer> events_;  // of the part

@@ -62,6 +62,11 @@ struct Indexer {
   bool operator()(const LastNumber& last) {
     return extend_section() && std::exchange(topic->last_number, last.number) <= last.number;
   }
+  bool operator()(const Purged& purged) {
+    if (!extend_section()) return false;
+    topic->purged = purged.number;
+    return purged.number <= topic->last_number;
+  }
   bool operator()(const Cursor& cursor) {
     return extend_section() && ++topic->cursors > 0 && !cursor.name.empty();
   }

@@ -19,6 +19,7 @@ struct TopicContents {
   Extent section, last_values;
   Volume events;
   std::uint64_t first_number = 0, last_number = 0, cursors = 0;  // `first_number` is 0 without an event
+  std::uint64_t purged = 0;
 };
 
 struct QueueContents {

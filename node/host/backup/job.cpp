@@ -63,9 +63,11 @@ bool was_removed(Peer& peer, const Declaration& declaration) {
 
 // A peer that subscribes to a total order in memory can read it again only by number.
 Result<void> scan_topic(Peer& peer, const Declaration& topic,
-                        const std::function<Result<void>(const Item&)>& on_item, std::uint64_t first_number) {
+                        const std::function<Result<void>(const Item&)>& on_item, std::uint64_t first_number,
+                        std::uint64_t* purged) {
   const Start from = wire::is_total(topic.contract.order) ? Start::number(first_number) : Start::beginning();
-  const auto read = scan_history(peer, topic.name, {.stall_max = stall_max, .from = from}, on_item);
+  const auto read =
+      scan_history(peer, topic.name, {.stall_max = stall_max, .from = from, .purged = purged}, on_item);
   return read ? read : error_in(topic.name, read.error());
 }
 

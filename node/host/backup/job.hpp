@@ -39,7 +39,7 @@ struct Job {
 // Passes on the retained events and their gaps.
 [[nodiscard]] Result<void> scan_topic(Peer& peer, const Declaration& topic,
                                       const std::function<Result<void>(const Item&)>& on_item,
-                                      std::uint64_t first_number = 1);
+                                      std::uint64_t first_number = 1, std::uint64_t* purged = nullptr);
 [[nodiscard]] Result<LogBounds> bounds_of(Peer& peer, std::string_view topic);
 // The same error with the topic's name in front.
 [[nodiscard]] Error error_in(std::string_view topic, const Error& error);

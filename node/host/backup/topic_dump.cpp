@@ -121,15 +121,18 @@ Result<void> TopicDump::write(FileWriter& file, Spool& spool) {
   const auto bounds = total ? bounds_of(job_.peer, topic_.name) : LogBounds{};
   if (!bounds) return bounds.error();
   file.add(Section{topic_.name});
-  const auto read = scan_topic(job_.peer, topic_, [&](const Item& item) {
+  const auto on_item = [&](const Item& item) {
     if (const auto* event = std::get_if<Event>(&item)) add(*event, file);
     job_.totals.missing += count_unreadable(item);
     return job_.report();
-  });
+  };
+  Purged purged;
+  const auto read = scan_topic(job_.peer, topic_, on_item, 1, &purged.number);
   if (auto written = read ? write_last_values(spool, file) : read; !written) return written;
   job_.totals.missing = std::max(job_.totals.missing, missing_with_values);
   // The newest numbers may have expired.
-  if (total) file.add(LastNumber{last_number_ = std::max(last_number_, bounds->last)});
+  if (total) file.add(LastNumber{last_number_ = std::max({last_number_, bounds->last, purged.number})});
+  if (purged.number > 0) file.add(purged);
   for (const auto& [name, position] : positions_)
     next_[name] = (total ? std::min(last_number_, position_of(position, 0).number) : count_) + 1;
   for (const auto& [name, bound] : bindings_) next_[name] = std::max(next_[name], bound.cut.passed() + 1);

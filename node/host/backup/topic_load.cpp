@@ -58,7 +58,7 @@ Result<void> TopicLoad::begin() {
   const auto declared = declaration_of(job_.peer, topic_.name());
   if (!declared) return Error{Errc::conflict, "the topic was removed during the restore"};
   count_ = declared->first_number - 1;
-  if (count_ > 0 && is_compacted(topic_.contract())) checkpoint_.emplace(job_.peer, topic_);
+  if (count_ > 0 && is_compacted(topic_.contract())) checkpoint_.emplace(job_.peer, topic_, contents_.purged);
   return topic_.contract().hold == Hold::cursors ? create_cursor(holding_cursor, Start::beginning())
                                                  : Result<void>{};
 }
@@ -119,16 +119,22 @@ Result<void> TopicLoad::fill_upto(std::uint64_t number) {
   if (!topic) return topic.error();
   wire::EventView filler{.time_us = 1, .expiry_us = 2, .ext = {}, .attributes = {}, .payload = {}};
   // The readers of a compacted topic get no gap for a missing number, so there the filler is for nobody.
-  std::array<std::byte, 32> ext{};
+  std::array<std::byte, 96> ext{}, purged_ext{};
+  wire::EventView purged = filler;
   if (is_compacted(topic_.contract())) {
     filler.expiry_us = 0;
     filler.flags = wire::event_for_some;
     filler.ext = Bytes{ext}.first(*wire::encode_ext({{}, {}, {}, target_nobody()}, ext));
+    purged = filler;
+    wire::EventExt marked{{}, {}, {}, target_nobody()};
+    marked.content_type = purged_type;
+    purged.ext = Bytes{purged_ext}.first(*wire::encode_ext(marked, purged_ext));
   }
   // Fillers that share a batch with events would count towards the limits of the retention.
   const bool is_limited = topic_.contract().retain_count > 0 || topic_.contract().retain_bytes > 0;
   Result<void> done = is_limited ? window_.drain() : Result<void>{};
-  while (done && count_ < number) done = publish(**topic, filler, 0);
+  while (done && count_ < number)
+    done = publish(**topic, count_ + 1 == contents_.purged ? purged : filler, 0);
   return done && is_limited ? window_.drain() : done;
 }
 

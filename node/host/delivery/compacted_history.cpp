@@ -20,6 +20,7 @@ std::uint64_t purged_before_part(const wire::EventView& part) {
 
 void CompactedHistory::on_events(const TopicRecord* record, SharedBatch* batch, std::uint32_t index,
                                  std::uint32_t count) {
+  first_ = std::min(first_, batch->number_of(index));
   for (const std::uint32_t end = index + count; index < end;) {
     std::uint32_t run = 0;
     while (index + run < end && !(batch->aimed && batch->elsewhere[index + run])) ++run;
@@ -34,6 +35,7 @@ void CompactedHistory::on_events(const TopicRecord* record, SharedBatch* batch, 
 }
 
 void CompactedHistory::on_gap(const Gap& gap, std::uint64_t floor, std::uint64_t since) {
+  if (!gap.between) first_ = std::min(first_, gap.first);
   // The topic's former retention has taken these events, so no checkpoint will bring them.
   if (gap.reason == Gap::Reason::expired && gap.last < since && floor <= since && !is_restoring())
     return send(Gap{topic_, std::nullopt, gap.first, gap.last, Gap::Reason::not_for_you});
@@ -56,7 +58,13 @@ void CompactedHistory::on_status(Status status) {
 void CompactedHistory::on_hidden(const TopicRecord* record, SharedBatch& batch, std::uint32_t index) {
   const std::uint64_t number = batch.number_of(index);
   wire::EventExt ext;
-  if (record && is_restoring() && wire::decode_ext(batch.ext(index), ext)) {
+  const bool is_valid = wire::decode_ext(batch.ext(index), ext);
+  if (is_valid && ext.content_type == purged_type) {
+    purged_ = std::max(purged_, number);
+    if (is_durable_ && first_ > 1)
+      return emit(Gap{topic_, std::nullopt, number, number, Gap::Reason::expired});
+  }
+  if (is_valid && record && is_restoring()) {
     const Bytes payload = batch.payload(index);
     if (ext.content_type == endorsement_type) endorsements_.add(*record, batch.publisher, number, payload);
     if (ext.content_type == compacted_part_type && endorsements_.admit(*record, batch.publisher, payload))

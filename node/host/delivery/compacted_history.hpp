@@ -54,6 +54,7 @@ class CompactedHistory {
   const Output output_;
   const bool is_durable_;
   bool has_delivered_ = false;
+  std::uint64_t first_ = UINT64_MAX;  // The reader began at this number.
   std::uint64_t purged_ = 0;
   std::uint64_t missed_ = 0;  // The removed numbers up to here include a deletion that the reader needs.
   std::uint64_t next_ = 0, end_ = 0;  // the survivors among these numbers are awaited
