@@ -26,6 +26,14 @@ constexpr const char* refill =
 
 using State = Finding::State;
 
+// A scan reads most pages once. The allocator would keep a full cache for the scrubber's thread between
+// passes.
+Database open_to_scan(const std::string& folder, const char* vfs) {
+  Database db = open_to_read(folder, vfs);
+  if (db.trouble() == Trouble::none) db.run("PRAGMA cache_size=-256");
+  return db;
+}
+
 class Check {
  public:
   Check(const std::string& folder, const char* vfs, StoreFacts& facts,
@@ -48,7 +56,7 @@ class Check {
     findings_.push_back({state, std::move(what), std::move(detail), std::move(cure)});
   }
   bool open() {
-    db_ = open_to_read(folder_, vfs_);
+    db_ = open_to_scan(folder_, vfs_);
     db_.number("SELECT count(*) FROM sqlite_master");
     return fine("database");
   }
@@ -222,7 +230,7 @@ void Check::rows() {
       // Row by row past what cannot be read.
       next = Statement{};
       tables_ = {};
-      db_ = open_to_read(folder_, vfs_);
+      db_ = open_to_scan(folder_, vfs_);
       tables_ = Tables{db_};
       prepare();
       if (at == from) ++at, ++unreadable;

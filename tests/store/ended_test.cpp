@@ -5,6 +5,8 @@
 #include "node/store/schema.hpp"
 #include "tests/store/lab.hpp"
 
+#include <sqlite3.h>
+
 namespace boato {
 
 namespace {
@@ -36,6 +38,19 @@ struct EndedLab : Lab {
     return facts.bad > 0 ? "bad rows" : facts.damage;
   }
 };
+
+TEST(EndedStreams, AreCheckedWithASmallCache) {
+  EndedLab lab;
+  lab.list_streams(5000);
+  ASSERT_TRUE(lab.store->flush());
+  const std::int64_t before = sqlite3_memory_used();
+  std::int64_t held = 0;
+  StoreFacts facts;
+  static_cast<void>(check_store(lab.options.folder, lab.disk.vfs(), facts,
+                                [&](std::uint64_t) { held = sqlite3_memory_used() - before; }));
+  EXPECT_GT(held, 0);
+  EXPECT_LT(held, 1 << 20);
+}
 
 TEST(EndedStreams, AreLeftToTheDatabaseAndCanContinue) {
   EndedLab lab;
