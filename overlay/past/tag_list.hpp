@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/effects/past.hpp"
+#include "overlay/wire/cursor.hpp"
 
 #include <array>
 #include <charconv>
@@ -14,7 +15,7 @@
 
 namespace boato {
 
-inline constexpr std::size_t asked_tags_max = 512;
+inline constexpr std::size_t asked_tags_max = wire::string_bytes_max / (2 * sizeof(StreamTag) + 1);
 
 [[nodiscard]] inline std::string pack_tags(const std::set<StreamTag>& tags) {
   std::string packed;

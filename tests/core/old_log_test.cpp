@@ -34,6 +34,16 @@ TEST(OldLog, AReaderGetsFewAnnouncements) {
   guests.lab.drop = nullptr;
 }
 
+TEST(OldLog, HasMoreUnknownPublishersThanOneRequestCanName) {
+  CoreConfig config;
+  config.streams.ended_kept = config.streams.expired_kept = config.streams.ended_at_once = 2;
+  config.cache.age_max = std::chrono::seconds{2};
+  DiskGuests guests{config, {.order = Order::total}};
+  guests.lab.checks_invariants = false;
+  while (guests.events < 300) ASSERT_TRUE(guests.run(guests.events));
+  EXPECT_THAT(guests.replay(), testing::SizeIs(300));
+}
+
 TEST(OldLog, ARequestCannotPassForAReadOfTheReplica) {
   DiskGuests guests{{}, {.order = Order::total}};
   ASSERT_TRUE(guests.run(0));
