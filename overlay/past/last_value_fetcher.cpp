@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/past/last_value_fetcher.hpp"
 
+#include "overlay/past/page_key.hpp"
 #include "overlay/wire/event_topic.hpp"
 
 namespace boato {
@@ -16,9 +17,10 @@ void LastValueFetcher::request(Time now, Effects& fx) {
     if (!asked_) asked_ = replicas_.pick();
     if (!asked_) return reader_.wake(now + ReaderState::poll_interval);
     timeout_at_ = now + timeout;
+    const PageKey after = pack_page_key(reader_.start.after);
     fx.send(*asked_, Flow::control,
-            wire::PastAsk{reader_.tag, reader_.id.raw(), static_cast<std::uint8_t>(PastKind::last), 0,
-                          reader_.start.after});
+            wire::PastAsk{reader_.tag, reader_.id.raw(), static_cast<std::uint8_t>(PastKind::last),
+                          after.hex_bytes, after.text});
   }
   reader_.wake(timeout_at_);
 }

@@ -3,6 +3,7 @@
 
 #include "overlay/base/mutant.hpp"
 #include "overlay/interest/limits.hpp"
+#include "overlay/past/page_key.hpp"
 #include "overlay/past/read_window.hpp"
 #include "overlay/past/sieve.hpp"
 #include "overlay/past/spans.hpp"
@@ -76,7 +77,8 @@ void PastTeller::read(ReadWish wish, const KeptStreams& kept, Effects& fx) {
 }
 
 void PastTeller::on(const LinkInfo& from, const wire::PastAsk& ask, const KeptStreams& kept, Effects& fx) {
-  const PastStart start{static_cast<PastKind>(ask.what), ask.value, std::string{ask.after}};
+  PastStart start{static_cast<PastKind>(ask.what), ask.value, std::string{ask.after}};
+  if (start.kind == PastKind::last) start = {PastKind::last, 0, unpack_page_key(ask.after, ask.value)};
   const ReaderId reader{ask.reader};
   ReadWish wish{from.id, context_.tag, context_.topic, reader, {}, 0, start};
   if (wish.seeks_number() && start.value > 1)

@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
 """The past of topics on disk with real processes: where a subscription begins, retention, and durable subscriptions."""
+import base64
 import datetime
 import signal
 
-from harness import LabTest, as_lines, create_topic, main, until
+from harness import Control, LabTest, as_lines, create_topic, main, until
 
 
 class Past(LabTest):
@@ -51,6 +52,17 @@ class Past(LabTest):
         late.need(lambda: sorted(late.out().split()) == ["hall=2", "lab=2"], "the last value of both")
         self.publish(node, "rooms", ["hall=3"], "-k", "hall")
         late.need(lambda: late.out().split()[2:] == ["hall=3"], "what is new")
+
+    def test_the_last_values_of_binary_keys_fill_several_pages(self):
+        node = self.lab.node("a", disk=True)
+        self.create([node], "rooms")
+        control = Control(self.lab, "a")
+        keys = [base64.b64encode(start + bytes([end])).decode()
+                for start in (b"\0\0\x80", "é".encode() + b"\xff", b"\xff" * 1023) for end in range(10)]
+        for key in keys:
+            self.assertEqual(control.ask(do="pub", topic="rooms", key_b64=key, payload="x" * 60000)["t"], "receipt")
+        values = self.read(node, "rooms", "--from", "last")
+        self.assertCountEqual([item["key_b64"] for item in values if item["t"] == "event"], keys)
 
     def test_no_hole_and_no_duplicate_between_the_past_and_now(self):
         a, _, _ = nodes = self.lab.cluster()
