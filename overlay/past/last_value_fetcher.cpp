@@ -18,9 +18,7 @@ void LastValueFetcher::request(Time now, Effects& fx) {
     if (!asked_) return reader_.wake(now + ReaderState::poll_interval);
     timeout_at_ = now + timeout;
     const PageKey after = pack_page_key(reader_.start.after);
-    fx.send(*asked_, Flow::control,
-            wire::PastAsk{reader_.tag, reader_.id.raw(), static_cast<std::uint8_t>(PastKind::last),
-                          after.hex_bytes, after.text});
+    fx.send(*asked_, Flow::control, wire::PastAsk{reader_.tag, reader_.id.raw(), after.what, 0, after.text});
   }
   reader_.wake(timeout_at_);
 }

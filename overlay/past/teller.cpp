@@ -78,7 +78,7 @@ void PastTeller::read(ReadWish wish, const KeptStreams& kept, Effects& fx) {
 
 void PastTeller::on(const LinkInfo& from, const wire::PastAsk& ask, const KeptStreams& kept, Effects& fx) {
   PastStart start{static_cast<PastKind>(ask.what), ask.value, std::string{ask.after}};
-  if (start.kind == PastKind::last) start = {PastKind::last, 0, unpack_page_key(ask.after, ask.value)};
+  if (ask.what == last_after_binary_key) start = {PastKind::last, 0, unpack_binary_key(ask.after)};
   const ReaderId reader{ask.reader};
   ReadWish wish{from.id, context_.tag, context_.topic, reader, {}, 0, start};
   if (wish.seeks_number() && start.value > 1)

@@ -58,7 +58,7 @@ class Past(LabTest):
         self.create([node], "rooms")
         control = Control(self.lab, "a")
         keys = [base64.b64encode(start + bytes([end])).decode()
-                for start in (b"\0\0\x80", "é".encode() + b"\xff", b"\xff" * 1023) for end in range(10)]
+                for start in (b"\0\0\x80", "é".encode() + b"\xff", b"\xff" * 254) for end in range(10)]
         for key in keys:
             self.assertEqual(control.ask(do="pub", topic="rooms", key_b64=key, payload="x" * 60000)["t"], "receipt")
         values = self.read(node, "rooms", "--from", "last")
