@@ -36,7 +36,9 @@ Result<std::string> replaceable_file(TransferKind kind, const std::string& path)
   std::ifstream in{target, std::ios::binary};
   if (!in.is_open() || in.read(first.data(), std::ssize(first)).bad())
     return transfer_file_error(path, "exists and cannot be read", errno);
-  if (in.gcount() == 0 || first == stem + "1\n" || first == stem + "2\n") return target;
+  if (in.gcount() == 0 || first == stem + "1\n" || first == stem + "2\n" ||
+      (!is_topic && first == stem + "3\n"))
+    return target;
   return Error{Errc::bad_config, path + " exists and is not " +
                                      (is_topic ? "a topic export" : "a backup or a queue export") +
                                      ": remove it first, or choose another name"};
