@@ -161,6 +161,28 @@ TEST_P(ExpiredPublishers, LeaveTheStoreAndAreReportedToAnAbsentSubscriber) {
 INSTANTIATE_TEST_SUITE_P(Orders, EndedPublishers, ::testing::Values(Order::fifo, Order::total));
 INSTANTIATE_TEST_SUITE_P(Orders, ExpiredPublishers, ::testing::Values(Order::fifo, Order::total));
 
+TEST(ReplicaLag, ExcludesEventsThatEndedWithTheirPublisher) {
+  DiskGuests world{{}, {}};
+  Lab& lab = world.lab;
+  const std::size_t publisher = lab.add(wire::release_flags);
+  lab.pass(std::chrono::seconds{5});
+  lab.open(publisher, Use::publish);
+  ASSERT_TRUE(lab.gather(world.tag));
+  ASSERT_TRUE(world.publish(publisher));
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind) {
+    return packet.from == publisher && wire::parse_batch(packet.body.bytes());
+  };
+  lab.publish(publisher, world.tag, "lost");
+  lab.pass(std::chrono::seconds{10});
+  lab.kill(publisher);
+  lab.dials_refused = true;
+  ASSERT_TRUE(world.until([&] { return !lab.at(0).gaps.empty(); }));
+  lab.pass(std::chrono::seconds{10});
+
+  EXPECT_EQ(lab.at(0).core->topic(world.tag).value().kept_behind, 0U);
+  EXPECT_EQ(lab.at(0).core->own_view({world.tag, {}, {}}).behind, 0U);
+}
+
 }  // namespace
 
 }  // namespace boato::lab

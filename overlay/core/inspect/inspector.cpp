@@ -8,15 +8,28 @@
 namespace boato {
 namespace {
 
+// The newest event that a replica expects to store. An open stream also accounts for its gaps. Once it has no
+// hole and the replica is current, the events that never reached the store are lost, and are no lag.
+Seq newest_expected(const TopicState& topic, const KeptStream& kept, const ReplicaState& replica) {
+  const auto index = topic.streams.find(kept.tag);
+  if (!index) return kept.stored.highest();
+  const Stream& stream = topic.streams[*index];
+  return std::max(kept.stored.highest(), stream.complete() && replica.is_current()
+                                             ? std::min(kept.asked_upto, stream.highest())
+                                             : stream.highest());
+}
+
 // Adds every stream of a replica's store, including streams that are no longer open.
-void describe_stored_streams(const TopicState& topic, const ViewQuestion& question, PeerView& view) {
+void describe_stored_streams(Time now, const TopicState& topic, const ViewQuestion& question,
+                             PeerView& view) {
   view.configuration = topic.lacks_evidence() ? 0 : topic.replication->number;
   view.kept += topic.replication->holder->kept().list.unloaded_events;
+  const ReplicaState replica = replica_state(now, topic);
   for (const KeptStream& kept : topic.replication->holder->kept().all()) {
     const auto stream = topic.streams.find(kept.tag);
     const Seq newest = std::max(stream ? topic.streams[*stream].highest() : Seq{}, kept.stored.highest());
     const Seq first = std::max(next(kept.floor), kept.begins);
-    if (const SeqRange all{first, newest}; all.first <= all.last) {
+    if (const SeqRange all{first, newest_expected(topic, kept, replica)}; all.first <= all.last) {
       std::uint64_t missing = 0;
       kept.stored.each_hole(all, [&](SeqRange hole) { return missing += hole.count(), true; });
       view.kept += all.count() - missing;
@@ -28,7 +41,7 @@ void describe_stored_streams(const TopicState& topic, const ViewQuestion& questi
   }
 }
 
-void describe_streams(const TopicState& topic, const ViewQuestion& question, PeerView& view) {
+void describe_streams(Time now, const TopicState& topic, const ViewQuestion& question, PeerView& view) {
   view.way = wire::ViewWay::member;
   const KeptStreams* stored = topic.replica() ? &topic.replication->holder->kept() : nullptr;
   topic.streams.each([&](StreamIndex, const Stream& s) {
@@ -36,7 +49,7 @@ void describe_streams(const TopicState& topic, const ViewQuestion& question, Pee
     if (s.named() && s.key().publisher >= question.stream.publisher && s.highest() > Seq{})
       view.streams.push_back({s.key(), s.highest()});
   });
-  if (stored) describe_stored_streams(topic, question, view);
+  if (stored) describe_stored_streams(now, topic, question, view);
   const auto page = std::min(view.streams.size(), wire::view_streams_max);
   std::ranges::partial_sort(view.streams, view.streams.begin() + static_cast<std::ptrdiff_t>(page));
   view.streams.resize(page);
@@ -76,16 +89,17 @@ void describe_replication(Time now, const TopicState& topic, TopicView& view) {
   view.replicas.assign(r.set.voters().begin(), r.set.voters().end());
   view.replicas_reachable = r.links.reachable();
   view.keeps = topic.replica();
-  if (view.keeps) view.kept_events = r.holder->kept().events();
-  if (view.keeps)
+  if (view.keeps) {
+    view.kept_events = r.holder->kept().events();
+    view.replica = replica_state(now, topic);
     for (const KeptStream& s : r.holder->kept().all()) {
-      const auto stream = topic.streams.find(s.tag);
       const Seq whole = std::max(s.stored.frontier(), s.floor);
-      if (stream) view.kept_behind += std::max(topic.streams[*stream].highest(), whole).raw() - whole.raw();
+      if (topic.streams.find(s.tag))
+        view.kept_behind += std::max(newest_expected(topic, s, view.replica), whole).raw() - whole.raw();
     }
+  }
   view.has_lost_its_copy = topic.lacks_evidence();
   view.has_surplus = r.has_surplus;
-  if (view.keeps) view.replica = replica_state(now, topic);
   view.kept_behind = std::max(view.kept_behind, view.replica.missing);
   if (topic.history_server)
     view.cursors = topic.history_server->cursors.cursors(
@@ -142,7 +156,7 @@ const PeerView& Inspector::own_view(const ViewQuestion& question) {
   if (!asked) return view_;
   const bool takes_part = asked->role.takes_part();
   if (question.seq == Seq{}) {
-    if (takes_part) describe_streams(*asked, question, view_);
+    if (takes_part) describe_streams(now_, *asked, question, view_);
   } else {
     if (takes_part) describe_route(*asked, question);
     describe_outcome(*asked, question);
