@@ -140,6 +140,7 @@ target_sources(boato PRIVATE
   replica/ram_store.cpp
   replica/settling.cpp
   replica/succession.cpp
+  parse/hex.cpp
   past/attachment.cpp
   past/catch_up.cpp
   past/cursor_keeper.cpp
@@ -368,7 +369,7 @@ boato_unit(boato overlay_core core peer_core.cpp)
 boato_unit(boato multicast multicast)
 boato_unit(boato stream_replica access effects replica stream)
 # These files define a file-local name that another file of their folder also defines.
-boato_unit(boato overlay_base link/sodium.cpp wire/attributes.cpp wire/statement.cpp)
+boato_unit(boato overlay_base link/sodium.cpp parse/hex.cpp wire/attributes.cpp wire/statement.cpp)
 boato_unit(boato stream_replica link/toy_crypto.cpp membership/dialer.cpp membership/directory_merge.cpp)
 boato_unit(boato overlay_wire link/openssl.cpp)
 boato_unit(boato interest_text

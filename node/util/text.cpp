@@ -41,14 +41,6 @@ std::string to_hex(std::string_view bytes) {
   return out;
 }
 
-std::optional<std::string> from_hex(std::string_view text) {
-  std::string out(text.size() / 2, '\0');
-  if (!text.empty() &&
-      sodium_hex2bin(as_unsigned(out), out.size(), text.data(), text.size(), nullptr, nullptr, nullptr) != 0)
-    return std::nullopt;
-  return out;
-}
-
 std::string to_text(const EventId& id) {
   return to_text(id.publisher) + ':' + std::to_string(id.incarnation) + ':' + std::to_string(id.seq);
 }

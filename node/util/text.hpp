@@ -5,6 +5,7 @@
 #include <boato/types.hpp>
 
 #include "node/util/printable.hpp"
+#include "overlay/parse/hex.hpp"
 
 #include <optional>
 #include <string>
@@ -15,7 +16,6 @@ namespace boato {
 [[nodiscard]] std::string to_base64(std::string_view bytes);
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);  // with padding, nothing else
 [[nodiscard]] std::string to_hex(std::string_view bytes);
-[[nodiscard]] std::optional<std::string> from_hex(std::string_view text);
 
 // "PEER:INCARNATION:SEQ"
 [[nodiscard]] std::string to_text(const EventId& id);

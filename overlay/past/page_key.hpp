@@ -8,7 +8,6 @@
 #include "overlay/base/text.hpp"
 #include "overlay/effects/past.hpp"
 
-#include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -25,16 +24,6 @@ struct PageKey {
 [[nodiscard]] inline PageKey pack_page_key(std::string_view key) {
   if (is_utf8(key)) return {static_cast<std::uint8_t>(PastKind::last), std::string{key}};
   return {last_after_binary_key, to_hex(bytes(key))};
-}
-
-[[nodiscard]] inline std::string unpack_binary_key(std::string_view packed) {
-  std::string key;
-  for (; packed.size() >= 2; packed.remove_prefix(2)) {
-    unsigned byte = 0;
-    std::from_chars(packed.data(), packed.data() + 2, byte, 16);
-    key += static_cast<char>(byte);
-  }
-  return key;
 }
 
 }  // namespace boato

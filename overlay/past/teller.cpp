@@ -3,6 +3,7 @@
 
 #include "overlay/base/mutant.hpp"
 #include "overlay/interest/limits.hpp"
+#include "overlay/parse/hex.hpp"
 #include "overlay/past/page_key.hpp"
 #include "overlay/past/read_window.hpp"
 #include "overlay/past/sieve.hpp"
@@ -78,7 +79,9 @@ void PastTeller::read(ReadWish wish, const KeptStreams& kept, Effects& fx) {
 
 void PastTeller::on(const LinkInfo& from, const wire::PastAsk& ask, const KeptStreams& kept, Effects& fx) {
   PastStart start{static_cast<PastKind>(ask.what), ask.value, std::string{ask.after}};
-  if (ask.what == last_after_binary_key) start = {PastKind::last, 0, unpack_binary_key(ask.after)};
+  // Without a valid key, the kind stays unknown and the request is dropped.
+  if (auto key = ask.what == last_after_binary_key ? from_hex(ask.after) : std::nullopt)
+    start = {PastKind::last, 0, std::move(*key)};
   const ReaderId reader{ask.reader};
   ReadWish wish{from.id, context_.tag, context_.topic, reader, {}, 0, start};
   if (wish.seeks_number() && start.value > 1)

@@ -2,6 +2,7 @@
 // What a replica makes of an answer of its store.
 #include "overlay/past/teller.hpp"
 
+#include "overlay/past/page_key.hpp"
 #include "overlay/past/spans.hpp"
 #include "tests/replica/lab.hpp"
 
@@ -66,6 +67,17 @@ TEST_F(Telling, ARequestForEventsIsReadWhileTheSearchForTheStartGoesOn) {
 
   EXPECT_EQ(put_off_after_request(), 0);
   EXPECT_EQ(put_off_after_request(), 1);
+}
+
+TEST_F(Telling, OnlyAValidBinaryKeyContinuesTheLastValues) {
+  // A request is postponed while the store reads for an earlier one.
+  const auto put_off_after = [&](std::string_view key) {
+    teller.on(LinkInfo{}, wire::PastAsk{tag, 5, last_after_binary_key, 0, key}, kept, fx);
+    return std::ranges::count(fx.notes(), Counter::pulls_put_off, &Note::counter);
+  };
+
+  for (const char* key : {"f", "fg", "ff8", "ff80"}) EXPECT_EQ(put_off_after(key), 0) << key;
+  EXPECT_EQ(put_off_after("ff81"), 1);
 }
 
 TEST_F(Telling, AHoleIsAbsentOnlyIfNobodyIsExpectedToFillIt) {

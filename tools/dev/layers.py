@@ -87,7 +87,7 @@ BANNED = [
 ]
 # Third-party headers and who may include them; everywhere else in include/ and overlay/ only std is allowed.
 ALLOWED_HEADERS = {
-    "sodium.h": re.compile(r"overlay/(link/(sodium|identity|openssl)|base/text)\.cpp$"),
+    "sodium.h": re.compile(r"overlay/(link/(sodium|identity|openssl)|base/text|parse/hex)\.cpp$"),
     "arpa/inet.h": re.compile(r"overlay/base/text\.cpp$"),
     "openssl/": re.compile(r"overlay/link/openssl\w*\.cpp$"),
     "msgpack.hpp": re.compile(r"overlay/wire/packer\.cpp$"),
