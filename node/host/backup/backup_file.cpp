@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/backup_file.hpp"
 
+#include "node/host/base/transfer_formats.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
 
@@ -12,8 +13,7 @@
 namespace boato::backup {
 namespace {
 
-constexpr std::string_view file_magic = "boato-backup-3\n", any_version = "boato-backup-";
-constexpr std::array<std::string_view, 3> readable_magics{"boato-backup-1\n", "boato-backup-2\n", file_magic};
+constexpr std::string_view file_magic = backup_magics.back(), any_version = "boato-backup-";
 constexpr std::uint64_t number_max = std::uint64_t{1} << 60;
 constexpr std::size_t record_bytes_max = wire::payload_bytes_limit + (std::size_t{1} << 20);
 
@@ -152,7 +152,7 @@ Result<void> FileWriter::finish() {
 Result<Digest> read_file(const InputFile& file, const OnRecord& on_record) {
   TopicFileInput in{file};
   if (const std::string_view first = text(in.take(file_magic.size()));
-      std::ranges::count(readable_magics, first) == 0)
+      std::ranges::count(backup_magics, first) == 0)
     return file_error(file, in,
                       first.starts_with(any_version) ? "was written by a newer version of boato"
                                                      : "is neither a backup nor a queue export");

@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/base/transfer_files.hpp"
 
+#include "node/host/base/transfer_formats.hpp"
+
 #include <fcntl.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
+#include <span>
 
 namespace boato {
 namespace {
@@ -31,14 +35,13 @@ Result<std::string> replaceable_file(TransferKind kind, const std::string& path)
     return Error{Errc::bad_config,
                  path + " exists and is not a regular file: choose another name, or '-' for a pipe"};
   const bool is_topic = kind == TransferKind::topic;
-  const std::string stem = is_topic ? "boato-topic-" : "boato-backup-";
-  std::string first(stem.size() + 2, '\0');
+  using Magics = std::span<const std::string_view>;
+  const Magics magics = is_topic ? Magics{topic_export_magics} : Magics{backup_magics};
+  std::string first(magics.front().size(), '\0');
   std::ifstream in{target, std::ios::binary};
   if (!in.is_open() || in.read(first.data(), std::ssize(first)).bad())
     return transfer_file_error(path, "exists and cannot be read", errno);
-  if (in.gcount() == 0 || first == stem + "1\n" || first == stem + "2\n" ||
-      (!is_topic && first == stem + "3\n"))
-    return target;
+  if (in.gcount() == 0 || std::ranges::count(magics, first) > 0) return target;
   return Error{Errc::bad_config, path + " exists and is not " +
                                      (is_topic ? "a topic export" : "a backup or a queue export") +
                                      ": remove it first, or choose another name"};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/storage/topic_file.hpp"
 
+#include "node/host/base/transfer_formats.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
@@ -14,9 +15,9 @@
 namespace boato {
 namespace {
 
-constexpr std::string_view magic = "boato-topic-1\n", magic_of_any_version = "boato-topic-";
+constexpr std::string_view magic = topic_export_magics[0], magic_of_any_version = "boato-topic-";
 // Format 2 appends the hold and the note to the header. Only topics that need it are written in it.
-constexpr std::string_view extended_magic = "boato-topic-2\n";
+constexpr std::string_view extended_magic = topic_export_magics[1];
 constexpr std::size_t block_bytes = std::size_t{1} << 20;  // hashed and written at a time
 constexpr std::size_t file_batch_bytes_max = wire::payload_bytes_limit + block_bytes;
 enum Record : std::uint8_t { record_end = 0, record_head = 1, record_batch = 2 };
