@@ -158,8 +158,8 @@ ApiCall<void> Compaction::scan(Visit visit) {
         co_await peer_.host->calls().until(arrived, deadline_after(peer_, compaction_stall_max));
     if (!in_time) co_return Error{Errc::timeout, "the replicas do not send the history"};
     if (!items) co_return items.error();
-    const Feed* feed = peer_.host->topics().subscriptions().find_feed(&SubscriptionAccess::state(*history));
-    if (feed && feed->compacted) purged_ = std::max(purged_, feed->compacted->purged());
+    purged_ = std::max(purged_,
+                       peer_.host->topics().subscriptions().purged_in(SubscriptionAccess::state(*history)));
     for (const Item& item : *items) {
       const auto complete = take(item, visit);
       if (!complete) co_return complete.error();

@@ -9,11 +9,8 @@ namespace {
 
 Result<void> read_purged(Peer& peer, Subscription& subscription, std::uint64_t& purged) {
   const PeerImpl& impl = PeerAccess::impl(peer);
-  const auto found = impl.common->inbox.call([&] {
-    const Feed* feed =
-        impl.host->topics().subscriptions().find_feed(&SubscriptionAccess::state(subscription));
-    return feed && feed->compacted ? feed->compacted->purged() : 0;
-  });
+  const auto found = impl.common->inbox.call(
+      [&] { return impl.host->topics().subscriptions().purged_in(SubscriptionAccess::state(subscription)); });
   if (!found) return Error{Errc::closed, "the peer is closed"};
   purged = *found;
   return {};

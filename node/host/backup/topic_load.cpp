@@ -110,6 +110,20 @@ Result<void> TopicLoad::publish(const Topic& topic, const wire::EventView& event
   return window_.add(std::move(sent));
 }
 
+Result<void> TopicLoad::publish_filler(const Topic& topic) {
+  wire::EventView filler{.time_us = 1, .expiry_us = 2, .ext = {}, .attributes = {}, .payload = {}};
+  // The readers of a compacted topic get no gap for a missing number, so there the filler is for nobody.
+  std::array<std::byte, 96> encoded{};
+  if (is_compacted(topic_.contract())) {
+    wire::EventExt ext{{}, {}, {}, target_nobody()};
+    if (count_ + 1 == contents_.purged) ext.content_type = purged_type;
+    filler.expiry_us = 0;
+    filler.flags = wire::event_for_some;
+    filler.ext = Bytes{encoded}.first(*wire::encode_ext(ext, encoded));
+  }
+  return publish(topic, filler, 0);
+}
+
 // Nothing can be published to a prefix topic itself.
 Result<void> TopicLoad::fill_upto(std::uint64_t number) {
   if (count_ >= number) return {};
@@ -117,24 +131,10 @@ Result<void> TopicLoad::fill_upto(std::uint64_t number) {
   if (!name.empty()) name.replace(name.size() - 1, 1, "expired");
   const auto topic = topic_named(name);
   if (!topic) return topic.error();
-  wire::EventView filler{.time_us = 1, .expiry_us = 2, .ext = {}, .attributes = {}, .payload = {}};
-  // The readers of a compacted topic get no gap for a missing number, so there the filler is for nobody.
-  std::array<std::byte, 96> ext{}, purged_ext{};
-  wire::EventView purged = filler;
-  if (is_compacted(topic_.contract())) {
-    filler.expiry_us = 0;
-    filler.flags = wire::event_for_some;
-    filler.ext = Bytes{ext}.first(*wire::encode_ext({{}, {}, {}, target_nobody()}, ext));
-    purged = filler;
-    wire::EventExt marked{{}, {}, {}, target_nobody()};
-    marked.content_type = purged_type;
-    purged.ext = Bytes{purged_ext}.first(*wire::encode_ext(marked, purged_ext));
-  }
   // Fillers that share a batch with events would count towards the limits of the retention.
   const bool is_limited = topic_.contract().retain_count > 0 || topic_.contract().retain_bytes > 0;
   Result<void> done = is_limited ? window_.drain() : Result<void>{};
-  while (done && count_ < number)
-    done = publish(**topic, count_ + 1 == contents_.purged ? purged : filler, 0);
+  while (done && count_ < number) done = publish_filler(**topic);
   return done && is_limited ? window_.drain() : done;
 }
 

@@ -33,6 +33,7 @@ class TopicLoad {
  private:
   [[nodiscard]] Result<void> begin();
   [[nodiscard]] Result<void> add(const Stored& stored);
+  [[nodiscard]] Result<void> publish_filler(const Topic& topic);
   [[nodiscard]] Result<void> fill_upto(std::uint64_t number);
   [[nodiscard]] Result<void> set_cursor(const std::string& name, std::uint64_t next);
   [[nodiscard]] Result<void> finish();

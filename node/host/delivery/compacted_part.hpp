@@ -17,6 +17,7 @@ inline constexpr std::string_view compacted_part_type = "application/vnd.boato.c
 // An attribute of a part's event: the number of the newest tombstone that any checkpoint has omitted.
 inline constexpr std::string_view purged_attribute = "purged";
 // A restore without a checkpoint gives that number to an event of this type, whose target is nobody.
+// It needs no endorsement: it can add a gap, but cannot add or hide an event.
 inline constexpr std::string_view purged_type = "application/vnd.boato.purged";
 
 struct CompactedPart {

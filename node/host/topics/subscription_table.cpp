@@ -56,6 +56,11 @@ Feed* SubscriptionTable::find_feed(const SubscriptionState* subscription) const 
   return entry == entries_.end() ? nullptr : entry->second.place->get();
 }
 
+std::uint64_t SubscriptionTable::purged_in(const SubscriptionState& subscription) const {
+  const Feed* feed = find_feed(&subscription);
+  return feed && feed->compacted ? feed->compacted->purged() : 0;
+}
+
 const SubscriptionTable::Route* SubscriptionTable::find_route(TopicTag tag) const {
   if (last_found_ && last_found_->tag == tag) return last_found_;
   const auto found = routes_.find(tag);

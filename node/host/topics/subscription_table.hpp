@@ -53,6 +53,8 @@ class SubscriptionTable {
   // Detaches and destroys the feed, and removes the routes that only it has used.
   void remove_feed(const Feed& feed);
   [[nodiscard]] Feed* find_feed(const SubscriptionState* subscription) const;
+  // The newest removed tombstone that the subscription's history has named, or 0.
+  [[nodiscard]] std::uint64_t purged_in(const SubscriptionState& subscription) const;
   [[nodiscard]] const std::list<std::unique_ptr<Feed>>& feeds() const { return feeds_; }
 
   // --- Routes
