@@ -104,8 +104,8 @@ class Compaction(LabTest):
 class PurgedTombstones(LabTest):
     """In the fixtures, the cursor `paused` has taken number 1, and number 2 was a tombstone."""
 
-    def original(self):
-        with tarfile.open(os.path.join(os.path.dirname(FIXTURE), "compacted-purged.tar.xz")) as archive:
+    def original(self, name="compacted-purged.tar.xz"):
+        with tarfile.open(os.path.join(os.path.dirname(FIXTURE), name)) as archive:
             archive.extractall(self.lab.folder)
         return self.lab.node("a", disk=True)
 
@@ -127,6 +127,9 @@ class PurgedTombstones(LabTest):
         a = self.original()
         self.assertEqual(history(a, "t"), [(42, "other", "x")])
         self.expect_one_gap(a)
+
+    def test_a_stored_filler_of_a_restore_names_it(self):
+        self.expect_one_gap(self.original("compacted-restored.tar.xz"))
 
     def test_the_third_backup_format_names_it(self):
         self.expect_one_gap(self.restored())
