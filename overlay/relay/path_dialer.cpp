@@ -67,11 +67,13 @@ void PathDialer::take_direct_dials(std::vector<DialWish>& out) {
   direct_.clear();
 }
 
+// A proxy can accept a connection and carry nothing. Under congestion, a search would only slow the
+// handshake.
 void PathDialer::on_connected(const DialWish& dial) {
   Attempt* attempt = find(dial.peer);
   if (attempt && attempt->wish.attempt == dial.attempt && attempt->dialing &&
       attempt->stage == Stage::waiting)
-    attempt->due = never;
+    attempt->due = context_.links.is_congested() ? never : attempt->began + direct_patience_max;
 }
 
 bool PathDialer::on_direct_failed(Time now, const DialWish& dial) {

@@ -25,7 +25,7 @@ class PathDialer {
   bool try_directly(Time now, const PeerId& peer, const wire::AddressList& addresses);
   // Appends the dials that the host is to make.
   void take_direct_dials(std::vector<DialWish>& out);
-  // The address has accepted the connection. No relay is sought unless the handshake fails.
+  // The address has accepted the connection. That postpones the search for a relay.
   void on_connected(const DialWish& dial);
   // True: the failure is final, and was not reported as an event.
   bool on_direct_failed(Time now, const DialWish& dial);

@@ -205,9 +205,8 @@ INSTANTIATE_TEST_SUITE_P(ClosedOrSilent, DeadRelay,
 // Each parameter is a publisher and a subscriber. Their places on the ring decide who can forward for them.
 class SilentLink : public testing::TestWithParam<std::pair<std::size_t, std::size_t>> {};
 
-TEST_P(SilentLink, AnEventForOneMemberAndTheNextArriveThroughAThird) {
-  const std::size_t from = GetParam().first, to = GetParam().second, third = 3 - from - to;
-  NatLab lab{3, 0};
+void expect_delivery_through_third(NatLab& lab, std::size_t from, std::size_t to) {
+  const std::size_t third = 3 - from - to;
   lab.open(third, Use::subscribe);
   const TopicTag tag = lab.connect(from, to);
   lab.can_dial = [=](std::size_t a, std::size_t b) { return a == third || b == third; };
@@ -219,6 +218,17 @@ TEST_P(SilentLink, AnEventForOneMemberAndTheNextArriveThroughAThird) {
 
   EXPECT_THAT(lab.at(to).got, testing::SizeIs(2));
   EXPECT_THAT(lab.relays(from, to), testing::ElementsAre(third));
+}
+
+TEST_P(SilentLink, AnEventForOneMemberAndTheNextArriveThroughAThird) {
+  NatLab lab{3, 0};
+  expect_delivery_through_third(lab, GetParam().first, GetParam().second);
+}
+
+TEST_P(SilentLink, AProxyThatAcceptsConnectionsDoesNotPreventTheRelay) {
+  NatLab lab{3, 0};
+  lab.handshakes_hang = true;
+  expect_delivery_through_third(lab, GetParam().first, GetParam().second);
 }
 
 INSTANTIATE_TEST_SUITE_P(EveryPair, SilentLink,

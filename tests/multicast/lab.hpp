@@ -209,6 +209,7 @@ class Lab {
   Duration delay =
       std::chrono::milliseconds{1};  // of each frame; it must not fall while frames are in flight
   bool dials_refused = false;        // by the hosts of dead peers; else those hosts are silent
+  bool handshakes_hang = false;      // A proxy accepts the dials that would fail.
   std::function<bool(std::size_t from, std::size_t to)> can_dial;  // none: every peer can dial every other
   // Asked for each frame; true drops it.
   std::function<bool(const Packet&, wire::Kind)> drop;
@@ -308,6 +309,7 @@ class Lab {
       settle(other);
       return;
     }
+    if (handshakes_hang) return at(i).core->on_dial_connected(wish);
     DialWish failed = wish;
     failed.vacant = dials_refused;
     at(i).core->on_dial_failed(now_, failed);
