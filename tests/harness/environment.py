@@ -25,12 +25,12 @@ def sanitizer_options(options, sanitizers=("ASAN", "LSAN", "UBSAN", "TSAN")):
 
 
 def preload_variables(library):
-    """Returns variables that load a library before all others, in a way that AddressSanitizer tolerates.
+    """Returns variables that load a library before all others, in a way that the sanitizers tolerate.
 
     The sanitizer's allocator must not read the clock, because a preloaded clock function allocates on its first call.
     """
     options = "verify_asan_link_order=0:allocator_release_to_os_interval_ms=-1"
-    return {"LD_PRELOAD": library, **sanitizer_options(options, ["ASAN"])}
+    return {"LD_PRELOAD": library, **sanitizer_options(options, ["ASAN", "TSAN"])}
 
 
 def library_variables():
