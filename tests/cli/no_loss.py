@@ -185,6 +185,16 @@ class Queues(LabTest):
         self.assertEqual(a.run("queue", "peek", "jobs/dead").ok().text, "")
         self.need_exit(a.run("queue", "info", "noise/dead"), 5, "noise/dead")
 
+    def test_a_move_into_a_full_queue_reports_no_success(self):
+        a = self.lab.node("a")
+        for queue in ("source", "target"):
+            a.run("queue", "create", queue, "--depth", "1").ok()
+            a.run("queue", "put", queue, queue).ok()
+
+        self.need_exit(a.run("queue", "move", "source", "target"), 6, "do not remove source")
+
+        self.assertEqual(a.run("queue", "get", "target", "--ack", "-C", "2").ok().text.split(), ["target", "source"])
+
     def test_a_group_that_is_older_than_its_disk_topic_keeps_its_backlog(self):
         nodes = a, _, _ = self.lab.cluster()
         member = a.sub("orders", "--group", "ship", "-C", "1")

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <deque>
 #include <future>
+#include <thread>
 
 namespace boato {
 namespace {
@@ -20,6 +21,26 @@ std::future<Result<void>> begin_move(Lease& lease, const Queue& to) {
   lease.ack_and_put(to, event.payload(), options,
                     [decided](const Result<void>& result) { decided->set_value(result); });
   return decided->get_future();
+}
+
+// The source holds a moved message until the target has it. Removing the source before that would lose it.
+Result<void> await_forwarding(const Queue& from) {
+  using Clock = std::chrono::steady_clock;
+  std::uint64_t least = UINT64_MAX;
+  for (auto progress_at = Clock::now(); Clock::now() - progress_at < Lease::default_within;) {
+    const auto info = from.info(Lease::default_within);
+    if (!info) return info.error();
+    if (info->forwarding < least) {
+      least = info->forwarding;
+      progress_at = Clock::now();
+    }
+    if (least == 0) return {};
+    std::this_thread::sleep_for(std::chrono::milliseconds{10});
+  }
+  return Error{Errc::timeout, from.name() +
+                                  " is still forwarding messages, and their target may be full or "
+                                  "unreachable: do not remove " +
+                                  from.name() + " yet"};
 }
 
 }  // namespace
@@ -48,6 +69,8 @@ Result<std::uint64_t> move_messages(Queue& from, const Queue& to, std::uint64_t 
     open.pop_front();
     ++moved;
   }
+  if (moved > 0)
+    if (const auto arrived = await_forwarding(from); !arrived) return arrived.error();
   return moved;
 }
 
