@@ -191,7 +191,8 @@ class Queues(LabTest):
             a.run("queue", "create", queue, "--depth", "1").ok()
             a.run("queue", "put", queue, queue).ok()
 
-        self.need_exit(a.run("queue", "move", "source", "target"), 6, "do not remove source")
+        for _ in range(2):  # The second attempt finds no waiting message.
+            self.need_exit(a.run("queue", "move", "source", "target"), 6, "do not remove source")
 
         self.assertEqual(a.run("queue", "get", "target", "--ack", "-C", "2").ok().text.split(), ["target", "source"])
 

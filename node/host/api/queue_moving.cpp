@@ -69,8 +69,7 @@ Result<std::uint64_t> move_messages(Queue& from, const Queue& to, std::uint64_t 
     open.pop_front();
     ++moved;
   }
-  if (moved > 0)
-    if (const auto arrived = await_forwarding(from); !arrived) return arrived.error();
+  if (const auto arrived = await_forwarding(from); !arrived) return arrived.error();
   return moved;
 }
 
