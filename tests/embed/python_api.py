@@ -162,6 +162,15 @@ class Shared:
         self.two.close()
         self.assertEqual(jobs.get(LONG).tries, 1)
 
+    def test_closing_releases_all_of_many_prefetched_messages(self):
+        jobs, ahead = self.one.queue(self.name, create=True, prefetch=200), self.two.queue(self.name, prefetch=200)
+        for _ in range(200):
+            jobs.put("job")
+        ahead.get(LONG).ack()
+        self.two.close()
+        leases = [jobs.get(LONG) for _ in range(199)]
+        self.assertEqual({lease.tries for lease in leases}, {1})
+
     def test_a_failed_job_comes_again(self):
         self.one.queue(self.name, create=True).put("job")
         jobs = self.two.queue(self.name)

@@ -17,7 +17,7 @@ from ._errors import Error, Timeout
 from ._items import event_of, fields_of
 from ._messages import Attributes, Data, Event, Message, Payload, bytes_of, checked_text
 from ._node import Node
-from ._remote_queues import Prefetcher, take_one
+from ._remote_queues import GET_GRACE_SECONDS, Prefetcher, take_one
 from ._remote_streams import Responder, Source, Subscription
 from ._steps import Call, Process, Steps, at_once, deadline_in, microseconds, seconds_until
 
@@ -315,8 +315,12 @@ class Peer(ops.Peer):
     def close(self, timeout: float = 10) -> Steps[None]:
         if self.node.pid != Process.current:
             return
+        deadline = deadline_in(timeout)
         try:
-            yield from self.sender.close(deadline_in(timeout))
+            yield from self.sender.close(deadline)
+            for source in list(self.sources):
+                if isinstance(source, Prefetcher):
+                    yield from source.hand_back(max(deadline, deadline_in(GET_GRACE_SECONDS)))
         finally:
             for source in list(self.sources):
                 source.close()

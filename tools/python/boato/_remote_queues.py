@@ -160,12 +160,19 @@ class Prefetcher(Source[Lease]):
             while True:
                 self.arrived.pop().give_back(counts_as_try=False)
 
+    def hand_back(self, deadline: float) -> Steps[None]:
+        """Releases the prefetched messages. Those that the node still holds when the connection ends count as tried."""
+        if not self._has_started or self._is_closed:
+            return
+        with contextlib.suppress(Error):
+            yield from self.connection.answer({"do": "queue", "action": "cancel", "take": self.stream.key}, deadline)
+        self._release_arrived()
+        with contextlib.suppress(Error):  # the node reads requests in order, so this answer confirms the releases
+            yield from self.connection.answer({"do": "status"}, deadline)
+        super().close()
+
     def close(self) -> None:
-        if self._has_started:
-            with contextlib.suppress(Error):
-                run(self.connection.answer({"do": "queue", "action": "cancel", "take": self.stream.key},
-                                           deadline_in(GET_GRACE_SECONDS)))
-            self._release_arrived()
+        run(self.hand_back(deadline_in(GET_GRACE_SECONDS)))
         super().close()
 
     def __del__(self) -> None:
