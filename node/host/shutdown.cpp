@@ -11,7 +11,8 @@ namespace boato {
 Shutdown::Shutdown(Time now, Duration within, Parts parts)
     : parts_{std::move(parts)},
       close_by_{now + bounded(within)},
-      phase_by_{close_by_ - std::min<Duration>(bounded(within) / 2, std::chrono::seconds{2})},
+      hand_over_by_{close_by_ - std::min<Duration>(bounded(within) / 2, std::chrono::seconds{2})},
+      phase_by_{hand_over_by_},
       hand_over_at_{now} {}
 
 void Shutdown::enter(Phase phase, Time until) {
@@ -54,6 +55,7 @@ bool Shutdown::hand_over(Time now) {
 
 // The deadline of this phase applies only to the operations of queues.
 bool Shutdown::drain(Time now) {
+  if (now < hand_over_by_ && parts_.services.queues().is_finishing()) return false;
   const std::uint64_t operations = parts_.services.queues().unordered_operations();
   if (operations > 0 && now < phase_by_) return false;
   const std::uint64_t events = parts_.services.topics().unsent_events();

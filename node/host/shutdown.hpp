@@ -42,6 +42,7 @@ class Shutdown {
 
   const Parts parts_;
   const Time close_by_;
+  const Time hand_over_by_;  // The remaining time is for leaving.
   Phase phase_ = Phase::handing_over;
   Time phase_by_, hand_over_at_;
 };

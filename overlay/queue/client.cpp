@@ -62,6 +62,11 @@ void Client::finish() {
   publish_settle();
 }
 
+bool Client::is_finishing() const {
+  return !output_.grants.empty() || next_.leases > 0 ||
+         (keeper_.established() && (last_settle_ > decided_upto_ || unsent_ > 0));
+}
+
 // The keeper's figures are only reliable while no Settle is in flight.
 std::optional<Settle::Want> Client::new_want() const {
   if (!current() || last_settle_ > decided_upto_) return std::nullopt;

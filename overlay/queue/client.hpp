@@ -47,6 +47,8 @@ class Client {
   void watch(Time now);
   // The peer is closing. Publishes what has gathered, and gives up the credit.
   void finish();
+  // After finish(): a keeper may still send grants. They count as tries unless the peer releases them.
+  [[nodiscard]] bool is_finishing() const;
 
   void on_ordered(Time now, const OrderedNotice& ordered);
   void on_update(Time now, const PeerId& from, const EventRef& body);

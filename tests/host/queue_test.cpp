@@ -54,6 +54,23 @@ TEST_F(Queues, ADroppedLeaseIsATryAndAReleasedOneIsNot) {
   EXPECT_EQ(code(second->ack(patience)), Errc::fenced);
 }
 
+TEST_F(Queues, MessagesOnTheirWayToAClosingPeerHaveHadNoTry) {
+  constexpr std::uint32_t count = 16;
+  for (std::uint32_t i = 0; i < count; ++i) ASSERT_TRUE(put(queue_, std::string(500'000, 'x')).has_value());
+  Peer worker = joined(seed_, {.set = {{"node.storage", "false"}}});
+  Heard heard;
+  const auto give_back = [&](Lease lease) {
+    lease.release();
+    heard.add(lease.event());
+  };
+  auto consumer = worker.queue("q", std::nullopt, patience)->notify(give_back, count);
+  heard.events(1);
+  consumer->cancel();
+  ASSERT_TRUE(worker.close(patience).has_value());
+  for (std::uint32_t i = 0; i < count; ++i) ASSERT_TRUE(queue_.get(patience)->ack(patience).has_value());
+  EXPECT_EQ(queue_.info(patience)->redelivered, 0U);
+}
+
 TEST_F(Queues, GetWithoutTimeTakesAWaitingMessageAndLeavesNoCredit) {
   EXPECT_EQ(code(queue_.get(Duration{0})), Errc::timeout);
   ASSERT_TRUE(put(queue_, "x").has_value());

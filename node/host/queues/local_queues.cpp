@@ -174,6 +174,14 @@ void LocalQueues::begin_close(Time now) {
   service_->finish(now);
 }
 
+bool LocalQueues::is_finishing() const {
+  return std::ranges::any_of(service_->clients(), [this](const auto& entry) {
+    const auto open = open_.find(entry.first);
+    return open != open_.end() && entry.second->is_finishing() &&
+           !open->second->handle()->topic()->receipts->minority();
+  });
+}
+
 std::uint64_t LocalQueues::unordered_operations() const { return outlet_->unordered(); }
 
 void LocalQueues::close() {

@@ -56,6 +56,8 @@ class LocalQueues {
   void end_forbidden();
   // Gives back the leases that nobody works on, and stops the keepers. Leases can still be settled.
   void begin_close(Time now);
+  // See queue::Client::is_finishing. A queue without a quorum is not awaited.
+  [[nodiscard]] bool is_finishing() const;
   // See OperationOutlet::unordered.
   [[nodiscard]] std::uint64_t unordered_operations() const;
   // Only the destructor may follow.
