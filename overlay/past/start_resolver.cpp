@@ -77,15 +77,18 @@ void StartResolver::on_replicas_changed() {
 bool StartResolver::is_owed_whole(const StreamKey& key) const {
   if (reader_.is_resumed) return true;
   if (has_merged_ && !had_quorum_) return reader_.starts_now() || reader_.start.kind == PastKind::events;
-  return had_quorum_ && reader_.start.kind != PastKind::beginning &&
-         !positions_.is_unlisted(reader_.tag_of(key));
+  return had_quorum_ && !positions_.is_unlisted(reader_.tag_of(key));
 }
 
 void StartResolver::apply(Time now, std::span<const StreamSpan> spans, Effects& fx) {
   const bool reports_expiry = reader_.is_resumed && is_unanswered();
+  // A late replica may still list an expired stream that the quorum has forgotten. That is no gap.
+  const bool ignores_expired =
+      !reader_.is_resumed && reader_.start.kind == PastKind::beginning && !lacks_streams(now);
   for (const StreamSpan& span : spans) {
     const StreamKey key{span.publisher, span.incarnation};
     ReadPosition* position = positions_.find(key);
+    if (!position && ignores_expired && span.from == span.upto && is_owed_whole(key)) continue;
     if (!position) position = positions_.add(now, key, is_owed_whole(key) ? Seq{} : span.from);
     if (!position) {
       fx.drop(DropReason::streams_full, reader_.tag, span.publisher);
