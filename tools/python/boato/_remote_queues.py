@@ -161,7 +161,7 @@ class Prefetcher(Source[Lease]):
                 self.arrived.pop().give_back(counts_as_try=False)
 
     def hand_back(self, deadline: float) -> Steps[None]:
-        """Releases the prefetched messages. Those that the node still holds when the connection ends count as tried."""
+        """Releases the prefetched messages and closes the connection. An unreleased message counts as tried."""
         if not self._has_started or self._is_closed:
             return
         with contextlib.suppress(Error):
