@@ -1,15 +1,26 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """A node is suspended with unread packets of its clients, which go on at another node."""
+import base64
 import contextlib
 import os
 import signal
+import time
 import unittest
 from collections.abc import Iterator
 from typing import Any
 
-from harness import Gateways, main, until
+from harness import Control, Gateways, main, until
 from raw import PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, Raw, connect_packet, unique
+
+
+def saved_connection(name: str, will: str) -> bytes:
+    """A write to the gateways' table: an unknown gateway has a connection with this will. `name` is also its ID."""
+    def field(data: bytes) -> bytes:
+        return len(data).to_bytes(4) + data
+    message = b"\1\1" + bytes(13) + b"".join(field(text.encode()) for text in (name, name, "", will))
+    record = b"\2" + (1).to_bytes(8) + b"\7" * 32 + bytes(20) + field(message) + bytes(42)
+    return b"\1\0" + field(f"c/{name}".encode()) + b"\1" + field(record) + bytes(8)
 
 
 class Suspension(unittest.TestCase):
@@ -116,6 +127,15 @@ class Suspension(unittest.TestCase):
         self.assertEqual(self.delivered(), [])
         self.connect(self.c, device.client, will=self.will).publish(self.name, "Online", 1, retain=True)
         self.assertEqual(self.retained(), [b"Online"] * 3)
+
+    def test_a_gateway_that_saves_a_connection_is_not_taken_for_failed(self) -> None:
+        """A resumed node can save a connection before the others list it again. This test acts as that node."""
+        control, saves = Control(self.cluster, "a"), 60
+        for number in range(1, saves + 1):
+            write = base64.b64encode(saved_connection(self.name, str(number))).decode()
+            self.assertEqual(control.ask(topic="boato/mqtt/state", payload_b64=write)["t"], "receipt")
+            time.sleep(0.15)
+        self.assertEqual(self.watcher.message().payload.decode(), str(saves))
 
     def test_a_shared_message_with_qos_2_stays_with_its_session(self) -> None:
         jobs = unique("jobs")

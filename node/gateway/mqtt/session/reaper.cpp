@@ -16,11 +16,14 @@ constexpr std::size_t writes_per_sweep_max = 4096;
 Reaper::Reaper(Broker& broker, Closer& closer, const Opener& opener)
     : broker_{broker}, closer_{closer}, opener_{opener} {
   broker_.records.watch([this](const std::string& client, const Record* record) {
-    if (record == nullptr)
+    if (record == nullptr) {
       summaries_.erase(client);
-    else
-      summaries_[client] = {record->owner, record->is_closed(),
-                            std::min(record->will_at(), record->expires_at()), record->user};
+      return;
+    }
+    summaries_[client] = {record->owner, record->is_closed(),
+                          std::min(record->will_at(), record->expires_at()), record->user};
+    // Only its owner saves an open connection. That gateway is back, even if the list still lacks it.
+    if (!record->offline_since) absences_.erase(record->owner);
   });
 }
 

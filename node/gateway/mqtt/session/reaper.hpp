@@ -29,7 +29,8 @@ class Reaper {
   Closer& closer_;
   const Opener& opener_;
   std::map<std::string, Summary> summaries_;
-  std::map<PeerId, int> absences_;  // the seconds in which this gateway had a quorum and missed that one
+  // The seconds since its last save in which this gateway had a quorum and missed that one.
+  std::map<PeerId, int> absences_;
   bool counting_ = false;
   Loop::Handle next_due_;
 };
