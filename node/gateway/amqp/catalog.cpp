@@ -16,7 +16,16 @@ Catalog::Catalog(Context& context, std::unique_ptr<Table> table)
   table_->each({}, [this](const std::string& key, const TableEntry& entry) { apply(key, &entry.value); });
   table_->watch([this](const std::string& key, const TableEntry* entry) {
     apply(key, entry ? &entry->value : nullptr);
+    if (entry) restart_absence(key, entry->value);
   });
+}
+
+// A resumed gateway can write before the list has it again. Its former absence must not end its new entries.
+void Catalog::restart_absence(const std::string& key, const std::string& value) {
+  if (key.starts_with(consumers_kind)) absences_.erase(decode_consumers(value).owner.run);
+  if (const QueueRecord* written = key.starts_with(queue_kind) ? queue(key.substr(1)) : nullptr;
+      written && written->owner)
+    absences_.erase(written->owner->run);
 }
 
 void Catalog::refresh(const Reply<>& reply) {

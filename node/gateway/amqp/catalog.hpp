@@ -33,13 +33,15 @@ class Catalog : public Layout {
 
   [[nodiscard]] const Owner& self() const { return self_; }
   [[nodiscard]] bool is_live(const Owner& owner) const;
-  // It has not been live for some seconds, so its entries may be erased. Call it about once a second.
+  // It has neither been live nor written for some seconds, so its entries may be erased. Call it about once a
+  // second.
   [[nodiscard]] bool is_gone(const Owner& owner);
 
  private:
   struct Absence {
     Clock::time_point since, last_noticed;
   };
+  void restart_absence(const std::string& key, const std::string& value);
 
   std::unique_ptr<Table> table_;
   const Owner self_;

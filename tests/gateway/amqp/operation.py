@@ -1,16 +1,18 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Logins and rights, bad and slow clients, native peers, and the failure of nodes."""
+import base64
 import contextlib
 import signal
 import ssl
 import struct
 import threading
+import time
 
 import pika
 from amqp_lab import AmqpTest, RawClient, frame
 from pika import BasicProperties, spec
-from harness import PATIENCE, Gateways, main, until
+from harness import PATIENCE, Control, Gateways, main, until
 
 USERS = {"admin": ("secret", "*", "*"), "reader": ("books", "public*", "inbox*"), "robot": (None, "*", "*")}
 
@@ -219,6 +221,24 @@ class Failures(AmqpTest):
             if fault == signal.SIGSTOP:  # the listener has missed confirmed messages, so it is cancelled
                 node.send(signal.SIGCONT)
                 self.wait(lambda: not listener.consumer_tags, listener)
+
+    def test_a_gateway_that_declares_queues_is_not_taken_for_gone(self) -> None:
+        """A resumed node can declare a queue before the others list it again. This test acts as that node."""
+        def refusal() -> str:
+            with self.assertRaises(pika.exceptions.ChannelClosedByBroker) as closed:
+                self.channel(0).queue_declare("inbox 0", passive=True)
+            return str(closed.exception.reply_text)
+        self.channel(0).queue_declare(self.name)
+        control = Control(self.cluster, "a")
+        for number in range(60):
+            key, owner = b"qinbox %d" % number, b"\7" * 40
+            record = (number + 1).to_bytes(8) + bytes(9) + b"\1" + owner + (1).to_bytes(8)
+            write = b"\1\0" + b"\1".join(len(field).to_bytes(4) + field for field in (key, record)) + bytes(8)
+            answer = control.ask(topic="boato/amqp/state", payload_b64=base64.b64encode(write).decode())
+            self.assertEqual(answer["t"], "receipt")
+            time.sleep(0.15)
+        self.assertIn("has stopped", refusal())
+        until(lambda: "no queue" in refusal(), "the queue is deleted after the last write")
 
     def test_no_confirmed_message_is_lost(self):
         reader = self.channel(0)
