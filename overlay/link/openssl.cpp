@@ -78,11 +78,15 @@ bool sodium_open(Aead aead, const Key32& key, std::uint64_t counter, Bytes ad, B
 
 bool openssl_works(Aead aead);
 
-// libsodium is as fast on small records, and an idle peer then does not pay the 2 MiB of libcrypto's set-up.
+thread_local std::uint64_t large_record_bytes = 0, openssl_records = 0;
+
+// libsodium is as fast on small records. libcrypto's set-up takes 2 MiB and stalls the peer for milliseconds,
+// so it waits until it would have saved that time. A short burst then causes no stall.
 template <Aead Which>
 bool openssl_takes(std::size_t bytes) {
-  if (bytes < 2048) return false;
+  if (bytes < 2048 || (large_record_bytes += bytes) <= openssl_after_bytes) return false;
   static const bool works = openssl_works(Which);
+  if (works) ++openssl_records;
   return works;
 }
 
@@ -153,6 +157,8 @@ Crypto make() {
 }
 
 }  // namespace
+
+std::uint64_t openssl_records_on_this_thread() { return openssl_records; }
 
 const Crypto& fast_crypto() {
   static const Crypto table = make();

@@ -96,6 +96,7 @@ const Crypto& sodium_crypto() {
 
 #ifndef BOATO_OPENSSL
 const Crypto& fast_crypto() { return sodium_crypto(); }
+std::uint64_t openssl_records_on_this_thread() { return 0; }
 #endif
 
 }  // namespace boato

@@ -154,9 +154,10 @@ class Libraries(LabTest):
                           "[algorithms]\ndefault_properties = fips=yes\n")
         a = self.lab.node("a", env={"OPENSSL_CONF": str(config)})
         self.lab.node("b", join=a)
-        sub = self.lab.sub("s", "t", "-C", "1", env={"BOATO_NODE_NAME": "b"})
-        self.assertEqual(self.lab.run("--set", "node.name=a", "pub", "t", "sealed", "--wait-subs", "1").code, 0)
-        self.assertEqual((sub.wait(), sub.lines()), (0, ["sealed"]))
+        lines = [letter * 1_000_000 for letter in "abcdefghijklmnopqrst"]  # enough for the node to try OpenSSL
+        sub = self.lab.sub("s", "t", "-C", str(len(lines)), env={"BOATO_NODE_NAME": "b"})
+        self.at("a", "pub", "t", "--lines", "--wait-subs", "1", "--wait-for-slow", stdin="\n".join(lines).encode()).ok()
+        self.assertEqual((sub.wait(), sub.lines() == lines), (0, True))
 
     def test_an_address_is_not_read_as_octal(self):
         self.need_exit(self.lab.run("node", "--listen", "127.0.0.010:0"), 2, "leading zeros")

@@ -139,6 +139,7 @@ TEST_P(Tables, SealedBytesOpenInPlaceAndOnlyUnaltered) {
 INSTANTIATE_TEST_SUITE_P(All, Tables, testing::Values(&sodium_crypto(), &fast_crypto(), &toy_crypto()));
 
 TEST(FastCrypto, SealsTheSameBytesAsTheReference) {
+  lab::warm_up_openssl();
   const Buffer plain = pattern(16400), ad = pattern(64);
   for (std::size_t size : {0, 1, 15, 16, 17, 63, 64, 65, 255, 256, 257, 1000, 4096, 16368, 16400})
     for (std::size_t ad_size : {0, 1, 64}) {

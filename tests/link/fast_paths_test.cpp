@@ -5,13 +5,30 @@
 #include <gtest/gtest.h>
 #include <sodium.h>
 
+#include <thread>
+
 namespace boato {
 namespace {
+
+TEST(FastCrypto, SetsOpensslUpOnlyForLastingTraffic) {
+  if (!fast_crypto().aes) GTEST_SKIP() << "no AES hardware, or no OpenSSL";
+  std::thread{[] {
+    const lab::Buffer plain = lab::pattern(16000);
+    lab::Buffer sealed(plain.size() + seal_tag_bytes);
+    for (std::uint64_t record = 0; record < 100; ++record)
+      fast_crypto().aes->seal(lab::key(9), record, {}, plain, sealed.data());
+    EXPECT_EQ(openssl_records_on_this_thread(), 0U);
+    for (std::uint64_t record = 100; record < 1000; ++record)
+      fast_crypto().aes->seal(lab::key(9), record, {}, plain, sealed.data());
+    EXPECT_GT(openssl_records_on_this_thread(), 400U);
+  }}.join();
+}
 
 // Sizes from 2,048 bytes on are sealed by OpenSSL.
 TEST(AesGcm, SealsAsLibsodiumDoesAndRefusesForgeries) {
   const Crypto* aes = fast_crypto().aes;
   if (!aes) GTEST_SKIP() << "no AES hardware, or no OpenSSL";
+  lab::warm_up_openssl();
   const std::array<unsigned char, 12> nonce{0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8};
   constexpr std::uint64_t counter = 0x0102030405060708;
   const auto raw = [](lab::Buffer& buffer) { return reinterpret_cast<unsigned char*>(buffer.data()); };
@@ -62,6 +79,7 @@ lab::Buffer records_between(const Crypto& first, std::uint64_t first_features,
 
 TEST(AesGcm, IsUsedOnlyIfBothEndsOfferIt) {
   if (!fast_crypto().aes) GTEST_SKIP() << "no AES hardware, or no OpenSSL";
+  lab::warm_up_openssl();
   const lab::Buffer chacha = records_between(sodium_crypto(), 0, 0);
   EXPECT_TRUE(records_between(sodium_crypto(), 0, feature_aes_gcm) == chacha);
   EXPECT_TRUE(records_between(fast_crypto(), feature_aes_gcm, 0) == chacha);

@@ -22,6 +22,12 @@ inline Key32 key(std::uint8_t n) {
   return k;
 }
 
+// Afterwards fast_crypto() gives this thread's large records to OpenSSL.
+inline void warm_up_openssl() {
+  Buffer buffer(openssl_after_bytes + seal_tag_bytes);
+  fast_crypto().seal(key(1), 0, {}, Bytes{buffer}.first(openssl_after_bytes), buffer.data());
+}
+
 inline Buffer from_hex(std::string_view hex) {
   Buffer out;
   const auto digit = [](char c) { return static_cast<unsigned>(c <= '9' ? c - '0' : c - 'a' + 10); };
