@@ -210,7 +210,7 @@ int boato_queue_put_with(boato_queue* queue, const boato_message* message, boato
 /* The peer extends the lease until the item is settled or freed. */
 int boato_queue_get(boato_queue* queue, int64_t timeout_ms, boato_item** item);
 /* The subscription's items are messages, like those of boato_queue_get. Up to `prefetch` are unsettled at a
- * time. Free it before closing the peer, so that the messages that it still holds go back without a try. */
+ * time. When it is freed or the peer closes, the messages that it still holds go back without a try. */
 int boato_queue_consume(boato_queue* queue, uint32_t prefetch, boato_subscription** messages);
 void boato_queue_free(boato_queue* queue);
 /* For an item of boato_queue_get. BOATO_FENCED: its lease had expired. */

@@ -131,8 +131,7 @@ const char* boato_peer_address(const boato_peer* peer) { return peer->address.c_
 
 int boato_peer_close(boato_peer* peer, int64_t timeout_ms) {
   return guarded([&] {
-    *peer->closed = true;
-    const auto report = peer->peer.close(from_milliseconds(timeout_ms));
+    const auto report = peer->close(from_milliseconds(timeout_ms));
     peer->control.stop();
     if (!report) return fail(report.error());
     if (report->unsent == 0) return 0;
@@ -143,9 +142,8 @@ int boato_peer_close(boato_peer* peer, int64_t timeout_ms) {
 
 void boato_peer_free(boato_peer* peer) {
   if (peer == nullptr) return;
-  *peer->closed = true;
   // Closing ends the requests that the control threads are in.
-  static_cast<void>(peer->peer.close(std::chrono::seconds{2}));
+  static_cast<void>(peer->close(std::chrono::seconds{2}));
   delete peer;
 }
 
@@ -276,8 +274,8 @@ int boato_queue_open(boato_peer* peer, const char* name, boato_options options, 
   return guarded([&] {
     const auto read = boato::c::queue_options(options);
     if (!read) return fail(read.error());
-    return hand_out<boato_queue>(peer->peer.queue(or_empty(name), *read, from_milliseconds(timeout_ms)),
-                                 queue);
+    auto opened = peer->peer.queue(or_empty(name), *read, from_milliseconds(timeout_ms));
+    return hand_out<boato_queue>(boato::c::queue_handle(std::move(opened), peer->consumers), queue);
   });
 }
 
@@ -309,6 +307,7 @@ int boato_queue_consume(boato_queue* queue, uint32_t prefetch, boato_subscriptio
       if (status.kind == boato::Status::Kind::closed)
         inbox->end({static_cast<Errc>(status.number), status.detail});
     };
+    queue->consumers->add(inbox);
     return queue->queue.notify(
         [inbox](boato::Lease lease) { inbox->put(std::make_unique<OwnedItem>(std::move(lease))); },
         {.at_once = prefetch, .on_status = on_status});

@@ -5,6 +5,7 @@
 #include <boato/boato.h>
 #include <boato/peer.hpp>
 
+#include "node/c/consumers.hpp"
 #include "node/c/control.hpp"
 #include "node/c/item_inbox.hpp"
 #include "node/c/items.hpp"
@@ -19,17 +20,25 @@ struct boato_peer {
   boato_peer(boato::Peer started, boato::HubOwner owner)
       : peer{std::move(started)}, control{peer, std::move(owner)} {}
 
+  boato::Result<boato::CloseReport> close(boato::Duration within) {
+    *closed = true;
+    consumers->release_messages();
+    return peer.close(within);
+  }
+
   boato::Peer peer;
   boato::c::Control control;
   std::string id = boato::to_text(peer.id());
   std::string address = peer.addresses().empty() ? "" : peer.addresses().front();
   std::shared_ptr<std::atomic<bool>> closed = std::make_shared<std::atomic<bool>>(false);
+  std::shared_ptr<boato::c::Consumers> consumers = std::make_shared<boato::c::Consumers>();
 };
 struct boato_topic {
   boato::Topic topic;
 };
 struct boato_queue {
   boato::Queue queue;
+  std::shared_ptr<boato::c::Consumers> consumers;  // of its peer
 };
 struct boato_group {
   boato::Group group;
@@ -67,6 +76,11 @@ int hand_out(Result<Value> result, Out** out) {
   if (!result) return fail(result.error());
   if (out != nullptr) *out = new Handle{std::move(*result)};
   return 0;
+}
+
+inline Result<boato_queue> queue_handle(Result<Queue> opened, std::shared_ptr<Consumers> consumers) {
+  if (!opened) return opened.error();
+  return boato_queue{std::move(*opened), std::move(consumers)};
 }
 
 // Runs the body of a C function. An exception, such as that of a failed allocation, becomes an error code.

@@ -12,19 +12,26 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <utility>
 
 namespace boato::c {
 
 class ItemInbox {
  public:
-  // The application has not seen these messages, so they have had no try.
-  ~ItemInbox() {
-    for (const auto& item : items_)
+  ~ItemInbox() { release_messages(); }
+
+  // Gives back the present and all later messages. The application has not seen them, so they have had no
+  // try.
+  void release_messages() {
+    const std::lock_guard lock{mutex_};
+    releases_ = true;
+    for (const auto& item : std::exchange(items_, {}))
       if (item->lease) item->lease->release();
   }
 
   void put(std::unique_ptr<OwnedItem> item) {
     const std::lock_guard lock{mutex_};
+    if (releases_ && item->lease) return item->lease->release();
     items_.push_back(std::move(item));
     ::eventfd_write(readable_.get(), 1);
     filled_.notify_one();
@@ -52,6 +59,7 @@ class ItemInbox {
   std::condition_variable filled_;
   std::deque<std::unique_ptr<OwnedItem>> items_;
   std::optional<Error> end_;
+  bool releases_ = false;
   FileHandle readable_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 };
 

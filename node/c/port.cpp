@@ -163,8 +163,11 @@ int boato_queue_open_async(boato_peer* peer, const char* name, boato_options opt
   return guarded([&] {
     const auto read = boato::c::queue_options(options);
     if (!read) return fail(read.error());
-    peer->peer.queue_async(or_empty(name), *read, from_milliseconds(timeout_ms),
-                           Reporter<boato_queue>{port->shared(), tag});
+    const auto on_opened = [report = Reporter<boato_queue>{port->shared(), tag},
+                            consumers = peer->consumers](boato::Result<boato::Queue> opened) {
+      report(boato::c::queue_handle(std::move(opened), consumers));
+    };
+    peer->peer.queue_async(or_empty(name), *read, from_milliseconds(timeout_ms), on_opened);
     return 0;
   });
 }

@@ -3,6 +3,7 @@
  * in the topic "out", and prints the first event of the topic "in". */
 #include <boato/boato.h>
 
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,32 @@ static void use_a_queue(boato_peer* peer) {
   boato_queue_free(queue);
 }
 
+/* A second peer closes while its consumer holds a message that the program has not seen. */
+static void close_a_consumer(boato_peer* peer, boato_options guest) {
+  const boato_message job = text("prefetched");
+  boato_peer* worker = NULL;
+  boato_queue *queue = NULL, *workers_queue = NULL;
+  boato_subscription* messages = NULL;
+  boato_item* item = NULL;
+  struct pollfd arrival = {-1, POLLIN, 0};
+  TRY(boato_queue_open(peer, "c-jobs", NULL, patience, &queue));
+  TRY(boato_queue_put(queue, &job, patience, NULL));
+  TRY(boato_peer_start(guest, patience, &worker));
+  TRY(boato_queue_open(worker, "c-jobs", NULL, patience, &workers_queue));
+  TRY(boato_queue_consume(workers_queue, 4, &messages));
+  arrival.fd = boato_subscription_fd(messages);
+  expect(poll(&arrival, 1, patience) == 1, "the consumer gets the message");
+  TRY(boato_peer_close(worker, patience));
+  TRY(boato_queue_get(queue, patience, &item));
+  expect(has_text(item, "prefetched") && item->tries == 1, "an unseen message has had no try");
+  TRY(boato_ack(item, patience));
+  boato_item_free(item);
+  boato_subscription_free(messages);
+  boato_queue_free(workers_queue);
+  boato_peer_free(worker);
+  boato_queue_free(queue);
+}
+
 static void use_a_group(boato_peer* peer) {
   const boato_message greeting = text("hello");
   boato_group* group = NULL;
@@ -85,6 +112,7 @@ int main(int argc, char** argv) {
   expect(boato_request(peer, "nobody", &message, patience, &item) == BOATO_NO_RESPONDERS,
          "a request to nobody");
   use_a_queue(peer);
+  close_a_consumer(peer, options);
   use_a_group(peer);
 
   TRY(boato_subscribe(peer, "in", NULL, patience, &subscription));
