@@ -76,8 +76,11 @@ Log::Log(const std::string& level, const std::string& format)
 Log::~Log() {
   unfold_due(Clock::time_point::max());
   report_drops();
-  // Destroying the writer joins its thread, which may be blocked for ever.
-  if (!flush()) std::thread{[writer = std::move(writer_)] {}}.detach();
+  const bool is_flushed = flush();
+  // Destroying the writer joins its thread, which may be blocked for ever. The logger outlives that thread:
+  // ThreadSanitizer cannot see how the system's spdlog releases it.
+  auto stop = [writer = std::move(writer_), logger = std::move(logger_)]() mutable { writer.reset(); };
+  is_flushed ? stop() : std::thread{std::move(stop)}.detach();
 }
 
 bool Log::flush() { return sink_->wait_for_flush(*logger_); }
