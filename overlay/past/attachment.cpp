@@ -37,7 +37,7 @@ void Attachment::join(const StreamSpan& span, std::uint64_t version) {
 void Attachment::begin(Time now, std::span<const StreamSpan> starts) {
   if (std::exchange(begun_, true)) return;
   for (const StreamSpan& span : starts) join(span, version_ + 1);
-  save(now);
+  start_version_ = save(now);
 }
 
 std::vector<StreamSpan> Attachment::taken() const {
@@ -92,7 +92,12 @@ bool Attachment::on(Time now, const LinkInfo& from, const wire::CursorTell& tell
   const CursorOwner owner{tell.attach, tell.owner};
   due_ = now;
   if (tell.verb == wire::CursorVerb::look) {
-    if (tell.version != reader_.raw() || (state_ != State::looking && state_ != State::doubting)) return true;
+    if (tell.version != reader_.raw()) return true;
+    if (state_ == State::taking && tell.begun) {  // The former owner may have begun since the look.
+      for (const StreamSpan& span : spans_) join(span, version_ + 1);
+      begin(now, {});
+    }
+    if (state_ != State::looking && state_ != State::doubting) return true;
     for (const StreamSpan& span : spans_) join(span, 1);
     begun_ |= tell.begun;
     known_ |= tell.attach > 0;
@@ -117,6 +122,7 @@ bool Attachment::on(Time now, const LinkInfo& from, const wire::CursorTell& tell
   }
   if (state_ == State::doubting) return true;
   if (tell.attach == owner_.attach) voter.saved = std::max(voter.saved, std::min(tell.version, version_));
+  if (saved() >= start_version_) start_version_ = 0;
   if (state_ == State::taking && saved() > 0) {
     state_ = State::attached;
     doubts_since_ = never;

@@ -47,6 +47,10 @@ class Attachment {
   // It has positions; else the subscription says where it begins, by take() and begin().
   [[nodiscard]] bool begun() const { return begun_; }
   void begin(Time now, std::span<const StreamSpan> starts);
+  // The cursor is new, and no quorum has its start yet. A successor would choose a later one.
+  [[nodiscard]] bool stores_start() const { return start_version_ > 0 && !forgets_; }
+  // The cursor is this reader's, and a successor would skip no event.
+  [[nodiscard]] bool ready() const { return begun_ && !fenced() && !stores_start() && saved() > 0; }
   [[nodiscard]] std::vector<StreamSpan> taken() const;
 
   // Everything up to `upto` of these streams is taken.
@@ -116,7 +120,8 @@ class Attachment {
   bool begun_ = false, known_ = false, forgets_ = false;
   bool refused_ = false;
   std::uint64_t version_ = 0;
-  std::uint64_t events_ = 0;  // taken since the last save
+  std::uint64_t start_version_ = 0;  // of the save with the start, until a quorum has it
+  std::uint64_t events_ = 0;         // taken since the last save
   Time save_at_ = never;
   std::array<Voter, wire::voters_max> voters_{};
   std::vector<StreamSpan> spans_;

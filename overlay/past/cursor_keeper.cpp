@@ -174,6 +174,10 @@ void CursorKeeper::save(Time now, const LinkInfo& from, const wire::CursorAsk& a
   at->begun |= ask.begun;
   changed(now);
   if (ask.version == 0) return;  // more of it follows
+  // The new owner looked before the former one stored a start. It must not choose a later one.
+  if (at->begun && !ask.begun)
+    tell_all(from, {context_.tag, ask.reader, ask.name, wire::CursorVerb::look, 0, ask.reader, false, {}},
+             &*at, fx);
   keep(*at, journal, {context_.tag, from.id, ask.reader, at->name, ask.verb, at->owner.attach, ask.version});
 }
 

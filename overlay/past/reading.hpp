@@ -33,7 +33,9 @@ struct Reading {
   [[nodiscard]] bool closing() const { return close_by != never; }
   [[nodiscard]] bool begun() const { return reader.begun() || passed_on; }
   [[nodiscard]] bool takes() const { return reader.begun() && !closing() && !told_fenced; }
-  [[nodiscard]] bool has_room() const { return room && !(cursor && cursor->doubts()); }
+  [[nodiscard]] bool has_room() const {
+    return room && !(cursor && (cursor->doubts() || cursor->stores_start()));
+  }
   // The topic has other replicas now.
   void ask_anew(Time now) {
     reader.ask_anew(now);

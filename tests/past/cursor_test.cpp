@@ -103,6 +103,44 @@ TEST_F(Cursors, TheNextOwnerGoesOnWhereTheLastWas) {
   EXPECT_EQ(first.cursor->owner(), peer(9));
 }
 
+TEST_F(Cursors, ANewCursorIsReadyOnlyWhenItsStartIsOnDisk) {
+  first.cursor->start(now);
+  talk(first);
+  ASSERT_TRUE(first.cursor->attached());
+  first.cursor->begin(now, std::array{upto(7)});
+  talk(first, false);
+  EXPECT_FALSE(first.cursor->ready());
+  talk(first);
+  EXPECT_TRUE(first.cursor->ready());
+}
+
+TEST_F(Cursors, AnOwnerThatIsFencedBeforeItsStartIsNotReady) {
+  first.cursor->start(now);
+  talk(first);
+  second.cursor->start(now);
+  talk(second);
+  ASSERT_TRUE(first.cursor->fenced());
+  EXPECT_FALSE(first.cursor->ready());
+}
+
+TEST_F(Cursors, ASuccessorThatLookedBeforeTheStartWasStoredKeepsThatStart) {
+  first.cursor->start(now);
+  talk(first);
+  second.cursor->start(now);
+  second.cursor->on_deadline(now, fx);
+  carry(second, true);  // the look
+  carry(second, true);  // its answer
+  first.cursor->begin(now, std::array{upto(7)});
+  talk(first);
+  ASSERT_TRUE(first.cursor->ready());
+
+  talk(second);
+
+  EXPECT_TRUE(second.cursor->ready());
+  ASSERT_EQ(second.cursor->taken().size(), 1U);
+  EXPECT_EQ(second.cursor->taken()[0].upto, Seq{7});
+}
+
 TEST_F(Cursors, NothingIsSavedBeforeTheDiskHasIt) {
   first.cursor->start(now);
   talk(first);

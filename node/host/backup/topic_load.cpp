@@ -198,6 +198,7 @@ Result<void> TopicLoad::create_cursor(const std::string& name, Start from) {
       if (status && status->kind == Status::Kind::ready) return {};
       if (status && status->kind == Status::Kind::topic_refused)
         return Error{Errc::not_allowed, status->detail};
+      if (status && status->kind == Status::Kind::fenced) return Error{Errc::fenced, status->detail};
     }
   }
   return Error{Errc::timeout, "the replicas did not store the cursor " + name + " in time"};

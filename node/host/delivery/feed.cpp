@@ -32,7 +32,7 @@ void Feed::restart(Start from) {
   newest_.each([](SharedBatch*, std::uint32_t) {});
   backlog_ = {};
   replays_.clear();
-  past_over_ = held_up = false;
+  past_over_ = held_up = fenced = false;
   subscription_->restart(from);
 }
 

@@ -100,6 +100,7 @@ class Feed {
   // A reader of its own in the core, if the subscription begins in the past: nothing else is for it.
   ReaderId reader{};
   bool held_up = false;  // its reader waits for room
+  bool fenced = false;   // another subscriber has taken over its cursor
   LastValueGate last_value_gate;
   std::unique_ptr<CompactedHistory>
       compacted;  // if the reader's topic is compacted, its output goes here first

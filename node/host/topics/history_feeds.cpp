@@ -59,6 +59,10 @@ std::unique_ptr<CompactedHistory> compacted_history(Feed& feed, const FeedTopic&
                                             CompactedHistory::Output{events, notice});
 }
 
+Error fenced_error(const std::string& cursor) {
+  return {Errc::fenced, "another subscriber has taken over the durable subscription " + cursor};
+}
+
 }  // namespace
 
 PastStart HistoryFeeds::start_of(const Feed& feed, Start from) const {
@@ -114,6 +118,7 @@ Result<void> HistoryFeeds::seek(Time now, const SubscriptionState* subscription,
 Result<void> HistoryFeeds::check_cursor_stored(const SubscriptionState* subscription) const {
   const Feed* feed = subscriptions_.find_feed(subscription);
   if (!feed) return Error{Errc::closed, "the subscription is cancelled"};
+  if (feed->fenced) return fenced_error(subscription->options().durable);
   if (core_.reader_ready(feed->topic, feed->reader)) return {};
   return Error{Errc::would_block, "too few replicas confirmed in time that they stored the cursor"};
 }
@@ -194,7 +199,8 @@ void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notic
   } else {
     status.kind = Status::Kind::fenced;
     status.peer = notice.peer;
-    status.detail = "another subscriber has taken over the durable subscription " + notice.text;
+    status.detail = fenced_error(notice.text).detail;
+    subscriber->feed->fenced = true;
     std::erase_if(saves_, [&](const PendingSave& save) {
       if (save.reader != notice.reader) return false;
       save.answer->give(Error{Errc::fenced, status.detail});

@@ -165,9 +165,7 @@ bool HistoryReaders::has_unsaved_cursor() const {
 bool HistoryReaders::position_is_durable(TopicTag tag, ReaderId id) const {
   const TopicState* topic = topics_.find(tag);
   const Reading* reading = topic ? topic->readers.find(id) : nullptr;
-  if (!reading || !reading->cursor) return true;
-  const Attachment& cursor = *reading->cursor;
-  return cursor.fenced() || (cursor.begun() && (cursor.saved() > 0 || cursor.clean()));
+  return !reading || !reading->cursor || reading->cursor->ready();
 }
 
 void HistoryReaders::report_cursor(Time now, TopicState& topic, Reading& reading) {
@@ -183,7 +181,7 @@ void HistoryReaders::report_cursor(Time now, TopicState& topic, Reading& reading
   }
   if (cursor.attached() && !cursor.begun() && reading.reader.knows_starts())
     cursor.begin(now, reading.reader.starts());
-  // The reader pauses while it is in doubt whether it still owns the cursor.
+  // The reader pauses until its start is stored, and while it is in doubt whether it still owns the cursor.
   if (reading.begun()) set_room(now, topic.tag, id, reading.room);
 }
 
@@ -198,7 +196,7 @@ void HistoryReaders::advance(Time now, TopicState& topic, Reading& reading) {
   const auto& ordering = topic.application_topic().ordering;
   const bool polls = ordering && ordering->poll.mode != NumberPoll::Mode::off;
   if (!record_known || !topics_.ready(topic.tag) || polls ||
-      (reading.cursor && !reading.cursor->attached())) {
+      (reading.cursor && (!reading.cursor->attached() || reading.cursor->stores_start()))) {
     reading.look_at = now + start_poll_interval;
     return;
   }
@@ -218,8 +216,8 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
   NumberedPosition before{topic.channel().multicast.mark_generation(), from - 1};
   if (reading.cursor && reading.cursor->begun())
     before = position_of(reading.cursor->taken(), before.generation);
-  else if (reading.cursor)
-    reading.cursor->begin(now, spans_of(before, 0));
+  else if (reading.cursor)  // The reader starts when a quorum has stored this.
+    return reading.cursor->begin(now, spans_of(before, 0));
   reading.passed_on = true;
   add_numbered(now, topic, reading.reader.id(), before.number + 1, before.number == 0 ? start : PastStart{},
                reading.reader.where(), before.generation);
