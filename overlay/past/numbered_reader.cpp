@@ -177,9 +177,10 @@ bool NumberedReader::skip_unannounced(Time now, Effects& fx) {
   const bool has_expired = queue_.front().number <= index_.expired_below() ||
                            (!has_delivered_ && !start_is_retained_ &&
                             (has_read_ || queue_.runs().size() >= context_.config.runs_max));
-  if (!has_expired && (!has_read_ || now - waits_since_ < context_.config.give_up_after ||
-                       !context_.is_unannounced(now, queue_.next())))
-    return false;
+  const bool has_waited =
+      (has_unannounced_ && queue_.is_in_history()) || now - waits_since_ >= context_.config.give_up_after;
+  if (!has_expired && !(has_read_ && has_waited && context_.is_unannounced(now, queue_.next()))) return false;
+  has_unannounced_ |= !has_expired;
   report_gap(queue_.front().number - queue_.next(), has_expired ? GapReason::expired : GapReason::lost, fx);
   queue_.skip_to_front();
   return true;

@@ -97,7 +97,8 @@ class NumberedReader {
   LogFloor floor_;
   bool start_is_retained_ = false, has_read_ = false, is_live_ = false, has_room_ = true;
   bool has_delivered_ = false, has_lost_ = false, reads_channel_ = false;
-  std::uint64_t awaited_ = 0;  // a sequence number
+  bool has_unannounced_ = false;  // Later holes in the history have waited as long as that one.
+  std::uint64_t awaited_ = 0;     // a sequence number
   Time waits_since_ = never, due_ = never;
   Time eager_until_{};  // A live event waits, and the missing ones before it were probably filtered.
 };
