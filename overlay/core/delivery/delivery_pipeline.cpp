@@ -65,6 +65,23 @@ void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   }
 }
 
+// Visits the runs in the fresh events of a batch of the order channel.
+template <class Visit>
+void each_run(TopicTag topic, const wire::BatchView& batch, std::span<const SeqRange> fresh, Effects& fx,
+              const Visit& visit) {
+  wire::EventCursor events{batch.events};
+  wire::EventView event;
+  for (Seq seq = batch.first; events.next(event); seq = next(seq)) {
+    if (std::ranges::none_of(fresh, [&](const SeqRange& r) { return r.holds(seq); })) continue;
+    if (!well_formed_runs(event.payload)) {
+      fx.drop(DropReason::malformed, topic, batch.publisher);
+      continue;
+    }
+    RunReader reader{event.payload};
+    for (NumberedRun run; reader.next(run);) visit(run);
+  }
+}
+
 void tell_readers_of_unknown_loss(TopicState& topic, Effects& fx) {
   for (auto& reading : topic.readers.plain())
     if (reading->takes()) reading->reader.report_unknown_loss(fx);
@@ -120,9 +137,12 @@ void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arr
     std::set<StreamTag>& early = channel.multicast.streams_beyond_mark();
     if (early.insert(channel.streams[arrived.stream].tag()).second)
       std::erase_if(early, [&](StreamTag tag) { return !channel.streams.find(tag); });
+    each_run(topic.tag, arrived.batch, arrived.fresh.ranges(), peer_.fx,
+             [&](const NumberedRun& run) { topic.ordering->early.add(sender, run); });
     return peer_.fx.drop(DropReason::unwanted, topic.tag, sender, arrived.batch.count);
   }
-  apply_runs(now, topic, arrived.batch, arrived.fresh.ranges());
+  each_run(topic.tag, arrived.batch, arrived.fresh.ranges(), peer_.fx,
+           [&](const NumberedRun& run) { apply_announced(now, topic, run); });
   if (arrived.hops > 0) on_position_known(now, topic);  // a repaired batch may be old
   topics_.schedule_sequencer(topic);
   release(now, topic);
@@ -136,22 +156,9 @@ void DeliveryPipeline::on_polled_runs(Time now, TopicState& topic, std::span<con
   release(now, topic);
 }
 
-void DeliveryPipeline::apply_runs(Time now, TopicState& topic, const wire::BatchView& batch,
-                                  std::span<const SeqRange> fresh) {
-  wire::EventCursor events{batch.events};
-  wire::EventView event;
-  for (Seq seq = batch.first; events.next(event); seq = next(seq)) {
-    if (std::ranges::none_of(fresh, [&](const SeqRange& r) { return r.holds(seq); })) continue;
-    if (!well_formed_runs(event.payload)) {
-      peer_.fx.drop(DropReason::malformed, topic.tag, batch.publisher);
-      continue;
-    }
-    RunReader reader{event.payload};
-    for (NumberedRun run; reader.next(run);) {
-      apply_run(topic, run);
-      if (topic.contract().hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
-    }
-  }
+void DeliveryPipeline::apply_announced(Time now, TopicState& topic, const NumberedRun& run) {
+  apply_run(topic, run);
+  if (topic.contract().hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
 }
 
 // The voters have started a new log, so sequence numbers restart. TotalOrder sends its own notice.
@@ -195,21 +202,14 @@ void DeliveryPipeline::apply_run(TopicState& topic, const NumberedRun& run) {
 
 void DeliveryPipeline::apply_early_numbers(Time now, TopicState& channel) {
   if (BOATO_MUTANT(mutant::early_numbers_forgotten)) return;
-  std::vector<EventRef> early;
-  channel.streams.each([&](StreamIndex index, const Stream& s) {
-    if (!s.named() || !has_voted(peer_, channel, s.key().publisher) ||
-        channel.multicast.streams_beyond_mark().erase(s.tag()) == 0)
-      return;
-    peer_.cache.each(channel.slot, index, {Seq{1}, s.highest()}, [&](const CachedBatch& cached) {
-      early.push_back(cached.bytes);
-      return true;
-    });
+  const auto is_voter = [&](const PeerId& sender) { return has_voted(peer_, channel, sender); };
+  channel.streams.each([&](StreamIndex, const Stream& s) {
+    if (s.named() && is_voter(s.key().publisher)) channel.multicast.streams_beyond_mark().erase(s.tag());
   });
-  for (const EventRef& bytes : early)
-    if (const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit))
-      apply_runs(now, channel.application_topic(), *batch, std::array{SeqRange{batch->first, batch->last()}});
-  if (early.empty()) return;
-  release(now, channel.application_topic());
+  TopicState& topic = channel.application_topic();
+  const std::vector<NumberedRun> runs = topic.ordering->early.take(is_voter);
+  for (const NumberedRun& run : runs) apply_announced(now, topic, run);
+  if (!runs.empty()) release(now, topic);
 }
 
 bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicState& topic,

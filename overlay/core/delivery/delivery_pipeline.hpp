@@ -55,7 +55,7 @@ class DeliveryPipeline {
  private:
   void resume_revived(TopicState& topic);
   void on_channel_batch(Time now, TopicState& channel, const Arrived& arrived);
-  void apply_runs(Time now, TopicState& topic, const wire::BatchView& batch, std::span<const SeqRange> fresh);
+  void apply_announced(Time now, TopicState& topic, const NumberedRun& run);
   void begin_generation(TopicState& topic, std::uint64_t generation);
   void apply_run(TopicState& topic, const NumberedRun& run);
   void start_total_order(Time now, TopicState& topic);

@@ -6,6 +6,7 @@
 
 #include "overlay/core/per_topic/announced_runs.hpp"
 #include "overlay/core/per_topic/condition_scan.hpp"
+#include "overlay/core/per_topic/early_runs.hpp"
 #include "overlay/core/per_topic/generation_report.hpp"
 #include "overlay/core/per_topic/log_rebuilder.hpp"
 #include "overlay/core/per_topic/number_polls.hpp"
@@ -60,6 +61,7 @@ class Ordering {
   }
 
   AnnouncedRuns announced;
+  EarlyRuns early;
   ConditionScan scan;
   std::optional<LogRebuilder> rebuilder;
   bool journal_is_lost = false;  // The store had a damaged voter journal, or was rescued without one.
