@@ -53,6 +53,7 @@ class Restarts(LabTest):
         responder = self.python(node, "for request in peer.respond('echo'): request.reply('back')")
         for _, reader in readers:
             reader.need(reader.lines, "its first message")
+        responder.need(lambda: other.run("req", "echo", "x").text.strip() == "back", "its first reply")
 
         for turn in range(RESTARTS):
             node.stop(signal.SIGKILL if turn % 2 else signal.SIGTERM)
