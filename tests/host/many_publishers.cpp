@@ -117,8 +117,16 @@ class ManyPublishers : public ::testing::TestWithParam<Order> {
       if (!view || view->has_lost_its_copy || (view->order && !core.has_seat(tag_))) return 0;
       return std::min(view->kept_events, view->order ? view->order->number : UINT64_MAX);
     };
-    return std::ranges::all_of(
-        replicas_, [&](Peer& peer) { return until([&] { return on_core(peer, stored) == events_; }); });
+    const auto progress = [&](PeerCore& core, Time) -> std::uint64_t {
+      const auto view = core.topic(tag_);
+      return view ? view->kept_events + (view->order ? view->order->number : 0) : 0;
+    };
+    // The duration depends on the load of the machine, so only a stall is a failure.
+    for (Peer& peer : replicas_)
+      for (std::uint64_t reached = 0; !until([&] { return on_core(peer, stored) == events_; });)
+        if (const std::uint64_t before = std::exchange(reached, on_core(peer, progress)); reached <= before)
+          return false;
+    return true;
   }
 
   void give_event(PeerCore& core, Time now, const TopicId& topic, std::uint64_t n) const {
