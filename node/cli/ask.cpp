@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/ask.hpp"
 
+#include "node/server/listing_requests.hpp"
+
 #include <signal.h>
 
 #include <algorithm>
@@ -13,8 +15,16 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
   Signals signals{SIGINT, SIGTERM};
   auto client = Client::open(config, arguments.join_given, signals);
   if (!client) return {{}, report.error(client.error())};
+  // A guest downloads all names first, and ends the wait itself when the download stalls.
+  if ((*client)->is_guest() && lists_names(request) && !arguments.queue.within) within = no_answer_limit;
   const auto until = std::chrono::steady_clock::now() + patience;
   auto items = (*client)->ask(request, within);
+  if ((*client)->is_guest() && !items && items.error().code == Errc::no_such &&
+      text_in(request, "do") == "topic") {
+    // Only the complete list shows that a name does not exist.
+    items = (*client)->ask(Json{{"do", "topics"}}, no_answer_limit);
+    if (items) items = (*client)->ask(request, within);
+  }
   while ((*client)->is_guest() && enough && !enough(items) && std::chrono::steady_clock::now() < until) {
     static_cast<void>((*client)->wait(std::chrono::steady_clock::now() + std::chrono::milliseconds{50}));
     items = (*client)->ask(request, within);

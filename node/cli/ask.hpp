@@ -22,6 +22,8 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
                Duration within, const std::function<bool(const Result<std::vector<Json>>&)>& enough = {},
                Duration patience = std::chrono::seconds{1});
 
+// For a request that the peer itself ends when it makes no progress.
+inline constexpr Duration no_answer_limit = std::chrono::hours{24 * 365};
 // Two surveys of a large overlay with silent nodes.
 inline constexpr Duration health_answer_within = std::chrono::minutes{2};
 // The problems of the overlay, as the local node finds them. Empty if no node runs, or one of an older

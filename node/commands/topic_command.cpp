@@ -232,20 +232,16 @@ Exit run_topic(const Arguments& arguments, const Config& config, Report& report)
   const Json request = topic_request(arguments.topic);
   const bool declares = action == "create" || action == "update";
   const bool looks = action == "ls" || action == "info";
-  const bool finds = looks || action == "rm" || action == "update" || action == "recover";
-  const auto known_by = std::chrono::steady_clock::now() + std::chrono::seconds{1};
   const auto answers = [](const Json& store) { return store.value("answered", false); };
   const auto enough = [&](const Result<std::vector<Json>>& items) {
-    if (!items) return items.error().code != Errc::no_such || std::chrono::steady_clock::now() > known_by;
     // A guest has no links to the replicas yet when it asks them first.
-    return !looks ||
+    return !looks || !items ||
            (!items->empty() && (action != "info" ||
                                 std::ranges::all_of(items->front().value("stores", Json::array()), answers)));
   };
   const Asked asked =
       ask_once(arguments, config, report, request,
-               arguments.topic.partitions ? arguments.topic.within + answer_within : answer_within,
-               finds ? std::function<bool(const Result<std::vector<Json>>&)>{enough} : nullptr,
+               arguments.topic.partitions ? arguments.topic.within + answer_within : answer_within, enough,
                std::chrono::seconds{action == "info" ? 3 : 1});
   if (asked.failed) return *asked.failed;
   const Json item = asked.items.empty() ? Json::object() : asked.items.front();

@@ -18,9 +18,6 @@
 namespace boato {
 namespace {
 
-// The node bounds each step, so the whole needs no timeout.
-constexpr Duration transfer_within = std::chrono::hours{24 * 365};
-
 std::uint64_t total_in(const Json& totals, const char* key) { return totals.value(key, std::uint64_t{0}); }
 
 std::string totals_text(const Json& totals, bool whole_overlay) {
@@ -104,7 +101,7 @@ Result<Json> transfer_by_path(Client& client, Json request) {
     request.update(Json{{"do", "topic"}, {"import", request["action"] == "import"}});
     request.erase("action");
   }
-  const auto items = client.ask(request, transfer_within,
+  const auto items = client.ask(request, no_answer_limit,
                                 [](const Json& item) { return item.value("t", "") == "progress"; });
   if (!items) return items.error();
   return items->empty() ? Json::object() : items->back();
@@ -168,7 +165,7 @@ Exit run_transfer(const Arguments& arguments, const Config& config, Report& repo
   if (arguments.transfer.contains("file")) return transfer_with_file(arguments, config, report);
   const auto format = EventFormat::parse(arguments.queue.format);
   if (!format) return report.error(format.error());
-  const Asked asked = ask_once(arguments, config, report, arguments.transfer, transfer_within);
+  const Asked asked = ask_once(arguments, config, report, arguments.transfer, no_answer_limit);
   if (asked.failed) return *asked.failed;
   for (const Json& item : asked.items) {
     if (item.value("t", "") != "event") return report_transfer(arguments, item, {}, true, report);

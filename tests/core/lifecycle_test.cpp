@@ -330,6 +330,27 @@ TEST(Lifecycle, ALookupBringsTheRemovalOfAnEarlierLife) {
   EXPECT_EQ(lab.at(1).core->directory().find("t")->tag, second);
 }
 
+TEST(Lifecycle, AGuestsLookupWaitsForARecordThatAnAnswerHasNamed) {
+  Lab lab{1};
+  lab.pass(seconds{5});
+  lab.open(0, Use::publish, Contract{.order = Order::none});
+  hold_back_gossip(lab);
+  const std::size_t guest = lab.add(wire::flag_guest);
+  lab.pass(seconds{5});
+  const auto ends_within = [&](Duration within) {
+    for (const Time end = lab.now() + within; lab.now() < end; lab.pass(milliseconds{100})) {
+      if (lab.at(guest).core->look_up(lab.now(), "t")) return true;
+      lab.settle(guest);
+    }
+    return false;
+  };
+
+  EXPECT_FALSE(ends_within(minutes{1}));
+  lab.drop = nullptr;
+  EXPECT_TRUE(ends_within(seconds{5}));
+  EXPECT_NE(lab.at(guest).core->directory().find("t"), nullptr);
+}
+
 TEST(Lifecycle, ALookupEndsWhenANeighbourIsSilent) {
   Lab lab{2};
   lab.pass(seconds{5});

@@ -7,6 +7,7 @@ from harness.control import Control
 from harness.thin_link import ThinLink
 
 LINES = ["x" * 150_000, *(f"{number:<10000}" for number in range(15))]
+NAMES = [f"{number}/{'x' * 200}" for number in range(300)]
 
 
 class Thin(NetworkTest):
@@ -60,6 +61,33 @@ class Thin(NetworkTest):
         self.need_payloads(subs["alarm"], ["fire"])
         self.assertEqual(len(subs["bulk"].objects("event")), 0)
         link.narrow(100_000)
+
+    def guests_behind_many_names(self, *commands):
+        """Runs the commands at once, on a link that needs half a minute for the list of topics."""
+        link = ThinLink(self.lab)
+        server = link.node(0, disk=True)
+        requests = [{"do": "topic", "topic": name, "create": True, "contract": {}} for name in NAMES]
+        Control(self.lab, server.name).exchange(requests, lambda answer: answer.get("done"))
+        server.run("queue", "create", "jobs", "--replicas", "1").ok()
+        server.run("topic", "create", "log", "--durability", "disk", "--replicas", "1").ok()
+        server.run("pub", "log", "first").ok()
+        link.narrow(32 * len(commands))
+        return [self.lab.start("guest", *command.split(), "--json", "--join", server.address,
+                               enter=link.spaces[1].enter) for command in commands]
+
+    def test_a_guest_lists_names_that_need_longer_than_its_timeout(self):
+        topics, queues = self.guests_behind_many_names("topic ls", "queue ls")
+        self.assertEqual((topics.wait(), queues.wait()), (0, 0))
+        self.assertLessEqual(set(NAMES), {item["topic"] for item in topics.objects()})
+        self.assertEqual([item["queue"] for item in queues.objects()], ["jobs"])
+
+    def test_a_guest_does_not_take_a_late_record_for_a_missing_topic(self):
+        info, sub, queue = self.guests_behind_many_names("topic info log", "sub log --from beginning -C 1",
+                                                         "queue info jobs")
+        self.assertEqual((info.wait(), sub.wait()), (0, 0), info.err() + sub.err())
+        self.assertEqual(info.objects()[0]["contract"]["durability"], "disk")
+        self.assertEqual([event["payload"] for event in sub.objects("event")], ["first"])
+        self.assertIn(queue.wait(), (0, 6), queue.err())  # it has a timeout of 10 s
 
 
 if __name__ == "__main__":

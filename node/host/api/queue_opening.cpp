@@ -85,7 +85,7 @@ ApiCall<QueueInfo> find_queue(PeerCommon& peer, const std::string& name, Duratio
   const std::string topic = queue::topic_of(name);
   const Time give_up = deadline_after(peer, std::min(patience, within));
   for (;;) {
-    std::ignore = co_await look_up_topic(peer, topic, within);
+    if (const auto asked = co_await look_up_topic(peer, topic, within); !asked) co_return asked.error();
     if (auto info = describe_queue(host.core().directory().find(topic))) co_return std::move(*info);
     if (host.now() >= give_up)
       co_return Error{Errc::no_such, "there is no queue " + name + ": 'boato queue create' makes one"};
@@ -128,7 +128,8 @@ Error queue_conflict(const QueueInfo& existing, const QueueOptions& declared) {
 // Only disk topics and ordered ones have a history.
 ApiCall<void> check_history(PeerCommon& peer, const QueueOptions& options, Duration within) {
   if (options.from.kind() == Start::Kind::now || has_wildcard(options.pattern)) co_return {};
-  std::ignore = co_await look_up_topic(peer, options.pattern, within);
+  if (const auto asked = co_await look_up_topic(peer, options.pattern, within); !asked)
+    co_return asked.error();
   const TopicRecord* carrier = peer.host->core().domains().carrier(options.pattern);
   if (carrier && (carrier->contract.durability == Durability::disk ||
                   (wire::is_total(carrier->contract.order) && options.from.kind() == Start::Kind::beginning)))
@@ -312,7 +313,7 @@ ApiCall<Subscription> join_consumer_group(PeerCommon& peer, const std::string& p
                     "'" + options.group +
                         "' is not a group name: it needs 1 to 12 non-empty levels and at most 220 bytes "
                         "of UTF-8 without control characters, '+' and '#'"};
-  std::ignore = co_await look_up_topic(peer, pattern, within);
+  if (const auto asked = co_await look_up_topic(peer, pattern, within); !asked) co_return asked.error();
   if (const TopicRecord* record = peer.host->core().directory().find(pattern);
       record && is_compacted(record->contract))
     co_return Error{Errc::not_allowed,

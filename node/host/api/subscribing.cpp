@@ -140,7 +140,8 @@ ApiCall<Subscription> subscribe_call(PeerCommon& peer, std::string pattern, Subs
   // History belongs to one carrier, so a pattern can read it only within a prefix topic.
   if ((options.from.kind() != Start::Kind::now || !options.durable.empty()) && has_wildcard(pattern)) {
     const auto carrier = co_await look_up_topic(peer, pattern, std::chrono::seconds{5});
-    if (!carrier)
+    if (!carrier) co_return carrier.error();
+    if (!*carrier)
       co_return Error{
           Errc::not_allowed,
           "history and durable subscriptions need an exact topic name, or a pattern within a prefix "

@@ -53,12 +53,12 @@ ApiCall<std::shared_ptr<TopicHandle>> ask_opener(PeerCommon& peer, std::shared_p
   co_return request->answer.take();
 }
 
-ApiCall<void> look_up_topic(PeerCommon& peer, std::string name, Duration within) {
+ApiCall<bool> look_up_topic(PeerCommon& peer, std::string name, Duration within) {
   const auto request = topic_request(std::move(name), within);
   request->find_only = true;
   const auto found = co_await ask_opener(peer, request);
-  if (!found) co_return found.error();
-  co_return {};
+  if (!found && found.error().code != Errc::no_such) co_return found.error();
+  co_return found.has_value();
 }
 
 ApiCall<void> store_catalog(PeerCommon& peer) {

@@ -138,6 +138,12 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
   }
   if (!pending.tag) {
     if (awaits_discovery(now, pending, core_.domains().carrier(pending.name))) return false;
+    if (lacks_lookup(now, pending)) {
+      if (now < pending.deadline) return false;
+      request.answer.give(
+          Error{Errc::timeout, "the record of " + pending.name + " has not arrived in time: try again"});
+      return true;
+    }
     if (request.resolves && known_partitions(core_, pending.name).split) {
       request.answer.give(std::shared_ptr<TopicHandle>{});
       return true;
@@ -292,6 +298,12 @@ bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRe
   // A known topic without a carrier is in a domain whose record has not arrived yet.
   if (!carrier && core_.directory().find(pending.name)) return true;
   return awaits_lookup();
+}
+
+// A guest starts with an empty directory, so only a finished lookup shows that a name is free.
+bool TopicOpener::lacks_lookup(Time now, PendingOpen& pending) {
+  return (core_.self().flags & wire::flag_guest) != 0 && !core_.self().is_leaf() && !core_.is_offline(now) &&
+         !core_.domains().carrier(pending.name) && awaits_neighbours(now, pending, nullptr);
 }
 
 bool TopicOpener::resolves_partitions(const PendingOpen& pending) {

@@ -96,6 +96,7 @@ class TopicOpener {
   bool advance_request(Time now, PendingOpen& pending);
   bool advance_feed(Time now, PendingOpen& pending);
   [[nodiscard]] bool awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier);
+  [[nodiscard]] bool lacks_lookup(Time now, PendingOpen& pending);
   [[nodiscard]] bool awaits_neighbours(Time now, PendingOpen& pending, const TopicRecord* carrier);
   [[nodiscard]] static bool resolves_partitions(const PendingOpen& pending);
   [[nodiscard]] bool may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const;

@@ -37,11 +37,16 @@ bool NameLookup::poll(Time now, std::string_view name) {
       std::ranges::any_of(lookup.unanswered, [&](LinkId link) { return peer_.links.find(link) != nullptr; });
   const bool awaits_records =
       std::ranges::any_of(lookup.records, [&](TopicTag tag) { return peer_.directory.fetching(tag); });
-  if ((peer_.self.flags & wire::flag_guest) != 0 && (lookup.is_answered ? awaits_records : awaits_answers)) {
+  const bool is_guest = (peer_.self.flags & wire::flag_guest) != 0;
+  if (is_guest && (lookup.is_answered ? awaits_records : awaits_answers)) {
     lookup.until = std::max(lookup.until, now);
     return false;
   }
   if ((awaits_answers || awaits_records) && now < lookup.until) return false;
+  if (is_guest && !lookup.missing.empty()) {
+    lookup = start(now, name);
+    return false;
+  }
   lookups_.erase(at);
   return true;
 }
@@ -64,12 +69,20 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
   if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
   at->second.is_answered = true;
+  const auto lives = peer_.directory.lives(at->first);
   wire::TopicNames names;
   for (const wire::TopicVersion& record : message.records) {
     at->second.records.push_back(record.topic);
+    if (!peer_.directory.find(record.topic) &&
+        std::ranges::count(lives, record.topic, &TopicRecord::tag) == 0)
+      at->second.missing.push_back(record.topic);
     names.topics.push_back(record);
   }
   peer_.directory.on(now, from, names, peer_.active_links(), peer_.fx);
+}
+
+void NameLookup::on_record(TopicTag tag) {
+  for (auto& [name, lookup] : lookups_) std::erase(lookup.missing, tag);
 }
 
 void NameLookup::expire(Time now) {

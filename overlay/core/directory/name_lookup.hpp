@@ -19,10 +19,12 @@ class NameLookup {
 
   // Starts a lookup unless one is running. Returns true, once, when every neighbour has answered and their
   // records have arrived, or after CoreConfig::name_lookup_within. A guest has no other way to learn of
-  // removed topics, so it waits for at least one answer.
+  // removed topics, so it waits for at least one answer. It asks again until the named records have arrived.
   [[nodiscard]] bool poll(Time now, std::string_view name);
   void on(const LinkInfo& from, const wire::NameQuery& message);
   void on(Time now, const LinkInfo& from, const wire::NameAnswer& message);
+  // A record has arrived, whether or not the directory has accepted it.
+  void on_record(TopicTag tag);
   // Forgets the lookups that nobody polls any more.
   void expire(Time now);
 
@@ -32,6 +34,7 @@ class NameLookup {
     std::uint32_t token = 0;
     std::vector<LinkId> unanswered{};
     std::vector<TopicTag> records{};  // that the answers have named
+    std::vector<TopicTag> missing{};  // of those, the ones that this peer has never received
     bool is_answered = false;
   };
 

@@ -152,8 +152,10 @@ void FrameRouter::to_membership(Incoming& f) {
 template <class M>
 void FrameRouter::to_directory(Incoming& f) {
   M m;
-  if (peer_.decode(f.from, f.in, f.fields, m))
-    peer_.directory.on(f.now, f.from, m, peer_.active_links(), peer_.fx);
+  if (!peer_.decode(f.from, f.in, f.fields, m)) return;
+  peer_.directory.on(f.now, f.from, m, peer_.active_links(), peer_.fx);
+  if constexpr (std::is_same_v<M, wire::TopicPush> || std::is_same_v<M, wire::LeasedTopicPush>)
+    names_.on_record(m.topic);
 }
 
 template <class M>
