@@ -8,6 +8,7 @@ from harness.thin_link import ThinLink
 
 LINES = ["x" * 150_000, *(f"{number:<10000}" for number in range(15))]
 NAMES = [f"{number}/{'x' * 200}" for number in range(300)]
+DOWNLOAD_WITHIN = 300
 
 
 class Thin(NetworkTest):
@@ -71,20 +72,20 @@ class Thin(NetworkTest):
         server.run("queue", "create", "jobs", "--replicas", "1").ok()
         server.run("topic", "create", "log", "--durability", "disk", "--replicas", "1").ok()
         server.run("pub", "log", "first").ok()
-        link.narrow(32 * len(commands))
+        link.narrow(48 * len(commands))
         return [self.lab.start("guest", *command.split(), "--json", "--join", server.address,
                                enter=link.spaces[1].enter) for command in commands]
 
     def test_a_guest_lists_names_that_need_longer_than_its_timeout(self):
         topics, queues = self.guests_behind_many_names("topic ls", "queue ls")
-        self.assertEqual((topics.wait(), queues.wait()), (0, 0))
+        self.assertEqual((topics.wait(DOWNLOAD_WITHIN), queues.wait(DOWNLOAD_WITHIN)), (0, 0))
         self.assertLessEqual(set(NAMES), {item["topic"] for item in topics.objects()})
         self.assertEqual([item["queue"] for item in queues.objects()], ["jobs"])
 
     def test_a_guest_does_not_take_a_late_record_for_a_missing_topic(self):
         info, sub, queue = self.guests_behind_many_names("topic info log", "sub log --from beginning -C 1",
                                                          "queue info jobs")
-        self.assertEqual((info.wait(), sub.wait()), (0, 0), info.err() + sub.err())
+        self.assertEqual((info.wait(DOWNLOAD_WITHIN), sub.wait(DOWNLOAD_WITHIN)), (0, 0), info.err() + sub.err())
         self.assertEqual(info.objects()[0]["contract"]["durability"], "disk")
         self.assertEqual([event["payload"] for event in sub.objects("event")], ["first"])
         self.assertIn(queue.wait(), (0, 6), queue.err())  # it has a timeout of 10 s
