@@ -26,6 +26,8 @@ class Credentials {
   [[nodiscard]] std::shared_ptr<const User> find(const std::string& name) const;
   // `host` is where the client connects from. `done` runs later. Errors: not_allowed, would_block.
   void check(std::string host, std::string name, std::string password, Done done);
+  // Releases the timer, which must not outlive the loop.
+  void stop() { refusal_timer_.reset(); }
 
  private:
   using Clock = std::chrono::steady_clock;

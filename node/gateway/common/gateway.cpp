@@ -181,6 +181,7 @@ void Gateway::stop() {
   const std::lock_guard lock{calls_};
   loop_->stop();  // its coroutines refer to the service, so they end first
   service_.reset();
+  shared_.credentials.stop();
   running_ = false;
 }
 
