@@ -194,7 +194,9 @@ class Restores(Backups):
             self.assertLess(int(receipt["id"].split(":")[2]), 30, "the events that the restore has published")
         x.restart()
         x.run("pub", "log", "later", "--expect", "5003").ok()
-        self.assertEqual(content(stored(x, "keys", "--durable", "d"))[:-1], before["keys"][1:])
+        # All of these have one key, so a compaction may have deleted the earlier ones.
+        resumed = content(stored(x, "keys", "--durable", "d"))[:-1]
+        self.assertEqual(resumed, before["keys"][1:][-len(resumed):])
         x.run("pub", "keys", "--lines", "-k", "hot", stdin=as_lines(range(100))).ok()
         until(lambda: len(stored(x, "keys")) < 20, "the next compaction")
         self.assertEqual(x.run("kv", "get", "keys", "cold").ok().text.strip(), "first")
