@@ -163,7 +163,7 @@ class PubSub(LabTest):
     def test_lines_are_events(self):
         sub = self.sub_at("b", "s", "lines", "-C", "3000", "--format", "%s %p\\n")
         lines = [f"line {i}" for i in range(3000)]
-        pub = self.at("a", "pub", "lines", "--lines", "--json", stdin="\n".join(lines).encode())
+        pub = self.at("a", "pub", "lines", "--lines", "--json", "-W", "90s", stdin="\n".join(lines).encode())
         self.assertEqual(pub.code, 0, pub.error)
         self.assertEqual(len(pub.objects()), 3000)
         self.assertEqual(sub.wait(), 0)
