@@ -330,25 +330,50 @@ TEST(Lifecycle, ALookupBringsTheRemovalOfAnEarlierLife) {
   EXPECT_EQ(lab.at(1).core->directory().find("t")->tag, second);
 }
 
-TEST(Lifecycle, AGuestsLookupWaitsForARecordThatAnAnswerHasNamed) {
-  Lab lab{1};
-  lab.pass(seconds{5});
-  lab.open(0, Use::publish, Contract{.order = Order::none});
-  hold_back_gossip(lab);
-  const std::size_t guest = lab.add(wire::flag_guest);
-  lab.pass(seconds{5});
-  const auto ends_within = [&](Duration within) {
-    for (const Time end = lab.now() + within; lab.now() < end; lab.pass(milliseconds{100})) {
-      if (lab.at(guest).core->look_up(lab.now(), "t")) return true;
-      lab.settle(guest);
+// Peer 0 has the topic "t". Its record does not reach the guest until a test clears `lab_.drop`.
+class GuestLookup : public ::testing::Test {
+ protected:
+  GuestLookup() {
+    lab_.pass(seconds{5});
+    lab_.open(0, Use::publish, Contract{.order = Order::none});
+    hold_back_gossip(lab_);
+    lab_.add(wire::flag_guest);
+    lab_.pass(seconds{5});
+  }
+  bool ends_within(Duration within) {
+    for (const Time end = lab_.now() + within; lab_.now() < end; lab_.pass(milliseconds{100})) {
+      if (lab_.at(guest).core->look_up(lab_.now(), "t")) return true;
+      lab_.settle(guest);
     }
     return false;
-  };
+  }
+  void expect_a_wait_through_an_outage() {
+    lab_.drop = [](const Lab::Packet&, wire::Kind) { return true; };
+    lab_.can_dial = [](std::size_t, std::size_t) { return false; };
+    EXPECT_FALSE(ends_within(minutes{5}));
+    EXPECT_TRUE(lab_.at(guest).core->links().all().empty());
+    lab_.drop = nullptr;
+    lab_.can_dial = nullptr;
+    EXPECT_TRUE(ends_within(minutes{5}));
+    EXPECT_NE(lab_.at(guest).core->directory().find("t"), nullptr);
+  }
 
+  static constexpr std::size_t guest = 1;
+  Lab lab_{1};
+};
+
+TEST_F(GuestLookup, WaitsForARecordThatAnAnswerHasNamed) {
   EXPECT_FALSE(ends_within(minutes{1}));
-  lab.drop = nullptr;
+  lab_.drop = nullptr;
   EXPECT_TRUE(ends_within(seconds{5}));
-  EXPECT_NE(lab.at(guest).core->directory().find("t"), nullptr);
+  EXPECT_NE(lab_.at(guest).core->directory().find("t"), nullptr);
+}
+
+TEST_F(GuestLookup, OutlastsALinkThatEndsBeforeTheAnswer) { expect_a_wait_through_an_outage(); }
+
+TEST_F(GuestLookup, OutlastsALinkThatEndsBeforeTheRecord) {
+  EXPECT_FALSE(ends_within(seconds{1}));
+  expect_a_wait_through_an_outage();
 }
 
 TEST(Lifecycle, ALookupEndsWhenANeighbourIsSilent) {

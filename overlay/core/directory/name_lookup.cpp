@@ -43,8 +43,10 @@ bool NameLookup::poll(Time now, std::string_view name) {
     return false;
   }
   if ((awaits_answers || awaits_records) && now < lookup.until) return false;
-  if (is_guest && !lookup.missing.empty()) {
-    lookup = start(now, name);
+  if (is_guest && !(lookup.is_answered ? lookup.missing.empty() : lookup.unanswered.empty())) {
+    // A guest without links keeps the unfinished lookup until it can ask again.
+    if (Lookup again = start(now, name); !again.unanswered.empty()) lookup = std::move(again);
+    lookup.until = std::max(lookup.until, now);
     return false;
   }
   lookups_.erase(at);
