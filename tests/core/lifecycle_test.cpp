@@ -93,6 +93,18 @@ TEST(Lifecycle, AnOrderedTopicIsAcceptedOnlyWhenAllItsVotersHaveIt) {
   EXPECT_FALSE(lab.at(0).core->topic_accepted(tag));
 }
 
+TEST(Lifecycle, AnOrderedTopicIsAcceptedWithoutAProgramThatEndedDuringItsCreation) {
+  Lab lab{3};
+  lab.pass(seconds{5});
+  lab.kill(2, false);
+  const TopicTag tag = lab.open(0, Use::publish, Contract{.order = Order::total});
+
+  lab.kill(2);
+  lab.pass(seconds{1});
+
+  EXPECT_TRUE(lab.at(0).core->topic_accepted(tag));
+}
+
 TEST(Lifecycle, MembersMeetAlthoughTheOnlyContactIsLinkedAndNoMemberAnyMore) {
   Lab lab{overlay_size};
   lab.pass(seconds{5});

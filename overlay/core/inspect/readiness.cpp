@@ -42,7 +42,9 @@ bool replicas_have_accepted(const PeerContext& peer, const TopicState& topic) {
   });
   // A voter that misses the start of the log needs the others' help, so all that are up are awaited.
   const auto absent = std::ranges::count_if(set.voters(), [&](const PeerId& replica) {
-    return peer.nodes.is_absent(replica) && !peer.links.find(replica);
+    if (replica == peer.self.id || peer.links.find(replica)) return false;
+    // The register does not list programs. One that holds a replica in memory was linked when it was chosen.
+    return peer.nodes.find(replica) ? peer.nodes.is_absent(replica) : !topic.on_disk();
   });
   return static_cast<std::size_t>(accepted) >= set.quorum() &&
          (!topic.ordering || static_cast<std::size_t>(accepted + absent) >= set.size());
