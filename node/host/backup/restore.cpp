@@ -56,8 +56,8 @@ class OverlayLoad {
 
   // `all_queues` are the tags of the backup's queues, whether they are selected or not.
   Result<void> run(const std::vector<TopicTag>& all_queues) {
+    if (auto named = name_cursors(all_queues); !named) return named;
     if (auto begun = journal_.begin(); !begun) return begun;
-    name_cursors(all_queues);
     std::vector<const TopicContents*> topics;
     topics.reserve(contents_.topics.size());
     for (const auto& [name, topic] : contents_.topics) topics.push_back(&topic);
@@ -80,14 +80,16 @@ class OverlayLoad {
   }
 
   // A queue's tag depends on how often its name was removed, and the cursors of its binding carry the tag.
-  void name_cursors(const std::vector<TopicTag>& all_queues) {
+  Result<void> name_cursors(const std::vector<TopicTag>& all_queues) {
     for (const TopicTag tag : all_queues) cursor_names_.try_emplace(binding_cursor(tag));
     const PeerImpl& impl = PeerAccess::impl(job_.peer);
     // The tag of a new queue depends on the removed ones of its name, which a guest must look up.
-    for (const auto& [name, one] : contents_.queues)
-      if (one.declaration)
-        static_cast<void>(await_call(
-            *impl.common, look_up_topic(*impl.common, one.declaration->name, std::chrono::minutes{1})));
+    for (const auto& [name, one] : contents_.queues) {
+      if (!one.declaration) continue;
+      const auto asked =
+          await_call(*impl.common, look_up_topic(*impl.common, one.declaration->name, stall_max));
+      if (!asked) return error_in(name, asked.error());
+    }
     impl.common->inbox.call([&] {
       const PeerCore& core = impl.host->core();
       for (const auto& [name, one] : contents_.queues) {
@@ -99,6 +101,7 @@ class OverlayLoad {
                     : tag_of(topic_id(*core.self().crypto, topic, core.directory().next_life(topic))));
       }
     });
+    return {};
   }
 
   [[nodiscard]] std::string renamed(std::string_view cursor) const {
