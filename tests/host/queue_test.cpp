@@ -4,6 +4,8 @@
 
 #include <poll.h>
 
+#include <iostream>
+
 namespace boato {
 namespace {
 
@@ -34,9 +36,16 @@ class Queues : public testing::Test {
     }
   }
 
+  // CTest shows the log if the test fails.
+  static Options logging_as(const std::string& name) {
+    Options options;
+    options.log = [name](std::string_view line) { std::cerr << name + ' ' + std::string{line} + '\n'; };
+    return options;
+  }
+
   // A peer with a neighbour need not wait for others before it creates a topic.
-  Peer seed_ = started();
-  Peer peer_ = joined(seed_);
+  Peer seed_ = started(logging_as("seed"));
+  Peer peer_ = joined(seed_, logging_as("peer"));
   Queue queue_ = declared(peer_, "q", {.lease = std::chrono::hours{1}});
 };
 
