@@ -181,7 +181,8 @@ class Restores(Backups):
             a.run("pub", topic, "--lines", "-k", "hot", "-W", "60s", stdin=as_lines(range(5000))).ok()
             a.run("pub", topic, "last", "-k", "hot", *(("--keep-from", "5002") if topic == "log" else ())).ok()
         for topic in kinds:
-            until(lambda: len(stored(a, topic, "--from", "1")) < 20, f"{topic} has shrunk")
+            most = 19 if topic == "keys" else 1
+            until(lambda: len(stored(a, topic, "--from", "1")) <= most, f"{topic} has shrunk")
         a.run("sub", "keys", "--durable", "d", "--from", "beginning", "-C", "1").ok()
         before = {topic: content(stored(a, topic, "--from", "1")) for topic in kinds}
 
