@@ -185,6 +185,19 @@ class Leaf(LabTest):
         publish("last", "stored")
         self.assertEqual(node.history("t"), ["first", "offline", "last"])
 
+    def test_an_embedded_leaf_keeps_a_contract_as_soon_as_the_topic_is_open(self) -> None:
+        node = self.lab.node("a", disk=True)
+        topics = [f"t{number}" for number in range(5)]
+
+        def run(code: str) -> None:
+            self.lab.run("-c", f"import boato, os; peer = boato.Peer({node.address!r}, leaf=True, data_dir='d', "
+                         f"wait=False); {code}; os._exit(0)", program="/usr/bin/python3", env=library_variables()).ok()
+        for topic in topics:
+            node.run("topic", "create", topic, "--durability", "disk").ok()
+            run(f"peer.topic({topic!r})")
+        node.stop()
+        run(f"[peer.topic(name).publish('offline', receipt='accepted') for name in {topics}]")
+
 
 class AddedPartitions(LabTest):
     """The test declares the topics that a Kafka client's CreatePartitions does."""

@@ -50,7 +50,11 @@ std::shared_ptr<TopicRequest> topic_request(std::string name, Duration within) {
 ApiCall<std::shared_ptr<TopicHandle>> ask_opener(PeerCommon& peer, std::shared_ptr<TopicRequest> request) {
   peer.host->topics().open(peer.host->now(), request, peer.shared_from_this());
   co_await peer.host->calls().until([&] { return request->answer.given(); });
-  co_return request->answer.take();
+  const auto opened = request->answer.take();
+  // A later run of a leaf needs the contract to publish offline. The catalog logs its own failures.
+  if (peer.is_leaf && opened && *opened && peer.disk_outbox.takes((*opened)->contract()))
+    std::ignore = co_await store_catalog(peer);
+  co_return opened;
 }
 
 ApiCall<bool> look_up_topic(PeerCommon& peer, std::string name, Duration within) {
