@@ -6,6 +6,8 @@ namespace {
 
 constexpr std::int16_t replicas_max = 9, replicas_placed_max = 7;
 constexpr auto claim_within = std::chrono::seconds{20};
+// A gateway that has just started can claim a topic before the others list it.
+constexpr auto unlisted_claim_for = std::chrono::seconds{2};
 constexpr auto claim_retry = std::chrono::milliseconds{10};
 
 Refusal check_partitions(const NewTopic& topic) {
@@ -20,18 +22,20 @@ Refusal check_partitions(const NewTopic& topic) {
 }  // namespace
 
 // A claim ends with its gateway. One that names this gateway may be left from an earlier run.
-bool TopicAdmin::is_held(const std::string& key) const {
+bool TopicAdmin::is_held(const std::string& key, std::chrono::steady_clock::duration waited) const {
+  if (claimed_.contains(key)) return true;
   const TableEntry* entry = table_.find(key);
-  const auto holds = [&](const Member& gateway) {
-    return gateway.id != context_.peer.id() && to_text(gateway.id) == entry->value;
-  };
-  return claimed_.contains(key) || (entry && std::ranges::any_of(table_.gateways(), holds));
+  if (!entry || entry->value == to_text(context_.peer.id())) return false;
+  const auto holds = [&](const Member& gateway) { return to_text(gateway.id) == entry->value; };
+  return waited < unlisted_claim_for || std::ranges::any_of(table_.gateways(), holds);
 }
 
 Async<Result<std::uint64_t>> TopicAdmin::claim(const std::string& key) {
-  for (const auto deadline = std::chrono::steady_clock::now() + claim_within;
-       std::chrono::steady_clock::now() < deadline;) {
-    if (is_held(key)) {
+  const auto waited = [began = std::chrono::steady_clock::now()] {
+    return std::chrono::steady_clock::now() - began;
+  };
+  while (waited() < claim_within) {
+    if (is_held(key, waited())) {
       co_await context_.loop.sleep(claim_retry);
       continue;
     }

@@ -26,7 +26,7 @@ class TopicAdmin {
   // Erases this gateway's claims that a crash or a failed write has left.
   void release_leftovers();
   Async<Result<std::uint64_t>> claim(const std::string& key);
-  [[nodiscard]] bool is_held(const std::string& key) const;
+  [[nodiscard]] bool is_held(const std::string& key, std::chrono::steady_clock::duration waited) const;
   // A barrier before each destructive step. It fails if another gateway has taken the claim over.
   Async<Result<void>> confirm_claim(const std::string& topic);
   Async<Result<void>> erase_entries(const std::string& topic);
