@@ -169,7 +169,7 @@ class Groups(KafkaTest):
             return [line.split("assigned:")[1] for line in process.err().splitlines() if "assigned:" in line]
         first, second = member("first", "one"), member("second", "two")
         self.addCleanup(second.kill)
-        until(lambda: all(assignments(each) and "," not in assignments(each)[-1] for each in (first, second)),
+        until(lambda: all(assignments(each) and assignments(each)[-1].count("[") == 1 for each in (first, second)),
               "one partition each")
         before = assignments(second)
         first.kill()
