@@ -136,7 +136,9 @@ class AbsentReaders(LabTest):
         reader = self.lab.node("reader", join=a)
         running = reader.sub("t", "--durable", "d")
         a.run("pub", "t", "--lines", "--receipt", "all", stdin=as_lines("12")).ok()
-        c.kill()
+        # A survivor without the announcements repeats them in its new log, and the cursor then repeats the events.
+        until(lambda: c.info("t")["order"]["number"] == 2, "c has the announcements")
+        c.stop()
         a.run("pub", "t", "--lines", stdin=as_lines("3456")).ok()
         running.need(lambda: len(payloads(running)) == 6, "the first events")
         kill_all([a, b])
