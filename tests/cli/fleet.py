@@ -253,9 +253,8 @@ class Stops(FleetTest):
         shutil.copytree(self.lab.path("b"), self.lab.path("backup"), ignore=shutil.ignore_patterns("*.reserve"))
         b.send(signal.SIGCONT)
         self.send(a, "ledger", ["lost-1", "lost-2"])
-        until(lambda: len(a.history("ledger")) == 3, "a has the numbers")
-        b.kill()
-        a.stop()  # A killed voter may not have stored that its last entries are committed.
+        until(lambda: len(a.history("ledger")) == 3, "a has stored the numbers")
+        kill_all([a, b])
         shutil.rmtree(self.lab.path("b"))
         shutil.move(self.lab.path("backup"), self.lab.path("b"))
         b.join = c
