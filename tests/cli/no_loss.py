@@ -130,15 +130,14 @@ class AbsentReaders(LabTest):
         restart_together(nodes)
         until(lambda: missed() == [1], "the interruption is counted")
 
-    def test_a_cursor_follows_a_recovery_that_restarts_the_numbers_below_it(self):
+    def read_across_a_recovery(self, end_survivor):
+        """A cursor takes six events, and a survivor with two of them continues. Returns what the cursor gets next."""
         a, b, c = self.lab.cluster()
         create_topic([a, b, c], "t", *DISK, "--order", "total")
         reader = self.lab.node("reader", join=a)
         running = reader.sub("t", "--durable", "d")
         a.run("pub", "t", "--lines", "--receipt", "all", stdin=as_lines("12")).ok()
-        # A survivor without the announcements repeats them in its new log, and the cursor then repeats the events.
-        until(lambda: c.info("t")["order"]["number"] == 2, "c has the announcements")
-        c.stop()
+        end_survivor(c)
         a.run("pub", "t", "--lines", stdin=as_lines("3456")).ok()
         running.need(lambda: len(payloads(running)) == 6, "the first events")
         kill_all([a, b])
@@ -153,7 +152,17 @@ class AbsentReaders(LabTest):
         resumed = c.run("sub", "t", "--durable", "d", "--exit-at-end", "-W", "30s").ok().text.split()
 
         self.assertEqual([receipt["number"] for receipt in receipts], [3, 4])
-        self.assertEqual((payloads(running) + resumed)[6:8], ["x", "y"])
+        return "".join((payloads(running) + resumed)[6:])
+
+    def test_a_cursor_follows_a_recovery_that_restarts_the_numbers_below_it(self):
+        def stop(node):
+            until(lambda: node.info("t")["order"]["number"] == 2, "the survivor knows the numbers")
+            node.stop()
+        self.assertRegex(self.read_across_a_recovery(stop), "^xy")
+
+    def test_a_cursor_skips_nothing_after_the_recovery_of_a_killed_survivor(self):
+        # The survivor may have the payloads without their numbers. It then assigns them again, so the cursor repeats.
+        self.assertRegex(self.read_across_a_recovery(lambda node: node.kill()), "^(12|2|)xy")
 
     def test_replicas_follow_a_corrected_clock(self):
         offset = pathlib.Path(self.lab.path("offset"))
