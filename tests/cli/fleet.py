@@ -252,8 +252,10 @@ class Stops(FleetTest):
         b.send(signal.SIGSTOP)
         shutil.copytree(self.lab.path("b"), self.lab.path("backup"), ignore=shutil.ignore_patterns("*.reserve"))
         b.send(signal.SIGCONT)
-        self.send(a, "ledger", ["lost-1", "lost-2"])
-        until(lambda: len(a.history("ledger")) == 3, "a has stored the numbers")
+        # The sync of the second event also stores the commit of the first one.
+        self.send(a, "ledger", ["lost-1"])
+        self.send(a, "ledger", ["lost-2"])
+        until(lambda: len(a.history("ledger")) == 3, "a has the numbers")
         kill_all([a, b])
         shutil.rmtree(self.lab.path("b"))
         shutil.move(self.lab.path("backup"), self.lab.path("b"))
@@ -262,15 +264,19 @@ class Stops(FleetTest):
         b.start()
         self.send(b, "ledger", ["second"])
         a.start()
-        a.need(lambda: "order.forked" in a.err(), "the warning")
+        until(lambda: any("order.forked" in node.err() for node in nodes), "the warning")
         self.send(a, "ledger", ["last"])
 
         def numbered(node):
             items = node.run("sub", "ledger", "--from", "beginning", "--exit-at-end", "--json", *WAIT).ok().objects()
             return tuple((item["number"], item["payload"]) for item in items if item["t"] == "event")
-        until(lambda: "lost-2" in dict(numbered(c)).values(), "the missed events get new numbers")
+        texts = {"first", "lost-1", "lost-2", "second", "last"}
+        until(lambda: texts <= set(dict(numbered(c)).values()), "the missed events get new numbers")
         until(lambda: len(set(map(numbered, nodes))) == 1, "all nodes serve one history")
-        self.assertLessEqual({"first", "lost-1", "lost-2", "second", "last"}, {text for _, text in numbered(c)})
+        # The log of the later epoch wins. That is a's log if a and b held more elections after the snapshot.
+        winner = dict(numbered(c))[2]
+        for loser in {"second": [a], "lost-1": [b, c]}[winner]:
+            self.assertRegex(loser.err(), "order.forked.*follows the later log")
 
 
 if __name__ == "__main__":

@@ -138,7 +138,7 @@ void OrderChannels::abandon_fork(Time now, TopicState& topic, const TopicRecord&
        {},
        lost.number,
        "the replicas of " + topic.name + " gave some numbers up to " + std::to_string(lost.number) +
-           " to different events: this replica follows the majority, and its events get new numbers"});
+           " to different events: this replica follows the later log, and its events get new numbers"});
   replicas_.discard_voter_journal(topic);
   start_voter(now, topic, record, topic.voter()->promise_record());
   topic.replication->holder->raise_all();
