@@ -359,9 +359,12 @@ class GuestLookup : public ::testing::Test {
     }
     return false;
   }
-  void expect_a_wait_through_an_outage() {
+  void cut_links() {
     lab_.drop = [](const Lab::Packet&, wire::Kind) { return true; };
     lab_.can_dial = [](std::size_t, std::size_t) { return false; };
+  }
+  void expect_a_wait_through_an_outage() {
+    cut_links();
     EXPECT_FALSE(ends_within(minutes{5}));
     EXPECT_TRUE(lab_.at(guest).core->links().all().empty());
     lab_.drop = nullptr;
@@ -386,6 +389,32 @@ TEST_F(GuestLookup, OutlastsALinkThatEndsBeforeTheAnswer) { expect_a_wait_throug
 TEST_F(GuestLookup, OutlastsALinkThatEndsBeforeTheRecord) {
   EXPECT_FALSE(ends_within(seconds{1}));
   expect_a_wait_through_an_outage();
+}
+
+TEST_F(GuestLookup, WaitsIfItBeginsDuringAnOutage) {
+  cut_links();
+  lab_.pass(minutes{5});
+  ASSERT_TRUE(lab_.at(guest).core->links().all().empty());
+  expect_a_wait_through_an_outage();
+}
+
+TEST_F(GuestLookup, DoesNotTakeAChangeForTheRecord) {
+  EXPECT_FALSE(ends_within(seconds{1}));
+  std::size_t changes = 0;
+  lab_.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    changes += packet.to == guest && kind == wire::Kind::topic_push ? 1 : 0;
+    return (packet.from == guest || packet.to == guest) &&
+           (kind == wire::Kind::topic_fetch || kind == wire::Kind::directory_ranges);
+  };
+  const std::size_t contact = lab_.add();
+  EXPECT_FALSE(ends_within(seconds{5}));
+  lab_.open(contact, Use::subscribe);
+
+  EXPECT_FALSE(ends_within(minutes{1}));
+  EXPECT_GT(changes, 0U);
+  lab_.drop = nullptr;
+  EXPECT_TRUE(ends_within(seconds{5}));
+  EXPECT_NE(lab_.at(guest).core->directory().find("t"), nullptr);
 }
 
 TEST(Lifecycle, ALookupEndsWhenANeighbourIsSilent) {

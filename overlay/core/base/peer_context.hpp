@@ -82,6 +82,7 @@ class PeerContext {
   // A restarted node cannot dial its former guests. It counts as cut off until they have had time to return.
   void expect_guests(Time now) { guests_expected_until_ = now + config.expect_guests_for; }
   void note_link_up() { met_a_peer_ = true; }
+  [[nodiscard]] bool has_met_a_peer() const { return met_a_peer_; }
   void note_link_down(Time now, const LinkInfo& link, CloseReason why);
 
   // The machines fork `rng` in this order. Another order changes every simulator trace.

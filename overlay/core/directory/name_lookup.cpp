@@ -10,6 +10,18 @@ namespace {
 
 constexpr std::size_t nodes_asked = 8;  // more only if there are more neighbours
 
+bool has_lost_all_nodes(const PeerContext& peer) {
+  const auto is_node = [](const LinkInfo& link) { return (link.flags & wire::flag_guest) == 0; };
+  return peer.has_met_a_peer() && std::ranges::none_of(peer.links.all(), is_node);
+}
+
+bool has_genesis(Bytes statements) {
+  for (wire::StatementView statement; !statements.empty() && wire::parse_statement(statements, statement);
+       statements = statements.subspan(statement.whole.size()))
+    if (statement.type == wire::StatementType::topic_genesis) return true;
+  return false;
+}
+
 }  // namespace
 
 NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
@@ -43,11 +55,11 @@ bool NameLookup::poll(Time now, std::string_view name) {
     return false;
   }
   if ((awaits_answers || awaits_records) && now < lookup.until) return false;
-  if (is_guest && !(lookup.is_answered ? lookup.missing.empty() : lookup.unanswered.empty())) {
-    // A guest without links keeps the unfinished lookup until it can ask again.
+  if (is_guest && !(lookup.is_answered && lookup.missing.empty())) {
     if (Lookup again = start(now, name); !again.unanswered.empty()) lookup = std::move(again);
     lookup.until = std::max(lookup.until, now);
-    return false;
+    // A guest that has lost its links keeps the unfinished lookup until it can ask again.
+    if (lookup.is_answered || !lookup.unanswered.empty() || has_lost_all_nodes(peer_)) return false;
   }
   lookups_.erase(at);
   return true;
@@ -83,7 +95,8 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
   peer_.directory.on(now, from, names, peer_.active_links(), peer_.fx);
 }
 
-void NameLookup::on_record(TopicTag tag) {
+void NameLookup::on_push(TopicTag tag, Bytes statements) {
+  if (lookups_.empty() || !has_genesis(statements)) return;
   for (auto& [name, lookup] : lookups_) std::erase(lookup.missing, tag);
 }
 

@@ -23,8 +23,8 @@ class NameLookup {
   [[nodiscard]] bool poll(Time now, std::string_view name);
   void on(const LinkInfo& from, const wire::NameQuery& message);
   void on(Time now, const LinkInfo& from, const wire::NameAnswer& message);
-  // A record has arrived, whether or not the directory has accepted it.
-  void on_record(TopicTag tag);
+  // A push with a genesis counts as the record's arrival, whether or not the directory has accepted it.
+  void on_push(TopicTag tag, Bytes statements);
   // Forgets the lookups that nobody polls any more.
   void expire(Time now);
 

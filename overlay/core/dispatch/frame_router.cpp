@@ -155,7 +155,7 @@ void FrameRouter::to_directory(Incoming& f) {
   if (!peer_.decode(f.from, f.in, f.fields, m)) return;
   peer_.directory.on(f.now, f.from, m, peer_.active_links(), peer_.fx);
   if constexpr (std::is_same_v<M, wire::TopicPush> || std::is_same_v<M, wire::LeasedTopicPush>)
-    names_.on_record(m.topic);
+    names_.on_push(m.topic, m.statements);
 }
 
 template <class M>
