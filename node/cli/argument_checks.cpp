@@ -16,6 +16,18 @@
 #include <set>
 
 namespace boato {
+namespace {
+
+std::optional<Duration> given_timeout(const CLI::App& app) {
+  for (const CLI::App* command = &app; !command->get_subcommands().empty();) {
+    command = command->get_subcommands().front();
+    const CLI::Option* option = command->get_option_no_throw("-W");
+    if (option != nullptr && !option->empty()) return parse_duration(option->results().back());
+  }
+  return std::nullopt;
+}
+
+}  // namespace
 
 // An unset variable of a shell is an empty text, which would quietly mean everybody or everything.
 bool ArgumentParser::given_empty(const char* option, const std::string& text) const {
@@ -305,6 +317,7 @@ std::optional<Exit> ArgumentParser::finish() {
   for (const auto& [protocol, address] : gateways_)
     if (!address.empty()) flags.push_back({protocol + ".listen", {{address}, "--" + protocol}});
   args_.join_given = !join_.empty();
+  args_.within = given_timeout(app_);
   return std::nullopt;
 }
 

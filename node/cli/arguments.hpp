@@ -184,6 +184,7 @@ struct Arguments {
   ConfigSources sources{};
   bool json = false, quiet = false, verbose = false;
   bool join_given = false;              // --join: never a local node
+  std::optional<Duration> within{};     // -W of any command, if it was given
   std::vector<std::string> warnings{};  // about arguments that are valid, but probably not what was meant
   NodeArguments node{};
   PubArguments pub{};

@@ -13,7 +13,7 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
                Duration within, const std::function<bool(const Result<std::vector<Json>>&)>& enough,
                Duration patience) {
   Signals signals{SIGINT, SIGTERM};
-  auto client = Client::open(config, arguments.join_given, signals);
+  auto client = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!client) return {{}, report.error(client.error())};
   // A guest downloads all names first, and ends the wait itself when the download stalls.
   if ((*client)->is_guest() && lists_names(request) && !arguments.queue.within) within = no_answer_limit;

@@ -2,6 +2,7 @@
 #include "node/cli/client.hpp"
 
 #include "node/format/item_json.hpp"
+#include "node/host/api/administration.hpp"
 #include "node/server/client_connection.hpp"
 #include "node/server/configured_hub.hpp"
 #include "node/server/control_path.hpp"
@@ -37,16 +38,17 @@ Result<std::unique_ptr<Client>> Client::open_local(const Config& config, Signals
   return client;
 }
 
-Result<std::unique_ptr<Client>> Client::open(const Config& config, bool guest_only, Signals& signals) {
+Result<std::unique_ptr<Client>> Client::open(const Config& config, bool guest_only, Signals& signals,
+                                             std::optional<Duration> within) {
   if (!guest_only)
     if (auto local = open_local(config, signals); local || config.list("network.join").empty()) return local;
   std::unique_ptr<Client> client{new Client{signals}};
-  if (const auto joined = client->become_guest(config, config.list("network.join")); !joined)
-    return joined.error();
+  if (const auto joined = client->become_guest(config, within); !joined) return joined.error();
   return client;
 }
 
-Result<void> Client::become_guest(const Config& config, const std::vector<std::string>& join) {
+Result<void> Client::become_guest(const Config& config, std::optional<Duration> within) {
+  const std::vector<std::string> join = config.list("network.join");
   AttributeSet attributes;
   Options options = config.options(attributes);
   options.name.clear();
@@ -64,17 +66,7 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
   }
   if (!peer) return peer.error();
   peer_.emplace(std::move(*peer));
-  const auto until = std::chrono::steady_clock::now() + join_within;
-  while (true) {
-    const auto joined = peer_->ready(std::chrono::milliseconds{100});
-    if (joined) break;
-    if (const int signal = signals_.take(); signal != 0) ::_exit(code(exit_after(signal)));
-    if (std::chrono::steady_clock::now() < until) continue;
-    std::string detail = "cannot join through " + join_texts(join, ", ") + " within 5 s";
-    if (!joined.error().detail.empty()) detail += " (" + joined.error().detail + ")";
-    return Error{Errc::unreachable,
-                 detail + ": check that 'boato node' runs there with the same network name and key"};
-  }
+  if (const auto joined = await_join(join, within); !joined) return joined;
   hub_ = std::make_unique<Hub>(*peer_, hub_owner_for(config));
   hub_->set_joined();
   std::array<int, 2> ends{};
@@ -84,6 +76,29 @@ Result<void> Client::become_guest(const Config& config, const std::vector<std::s
   stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
   serving_ = std::thread{[this, fd = ends[1]] { serve(FileHandle{fd}, *hub_, stop_.get()); }};
   return {};
+}
+
+// On a thin link that other traffic fills, the handshake needs several attempts.
+Result<void> Client::await_join(const std::vector<std::string>& join, std::optional<Duration> within) {
+  constexpr Duration slow_join_within = std::chrono::seconds{30};
+  std::optional<Duration> limit;
+  const auto began = std::chrono::steady_clock::now();
+  while (true) {
+    auto joined = peer_->ready(std::chrono::milliseconds{100});
+    if (joined) return joined;
+    if (const int signal = signals_.take(); signal != 0) ::_exit(code(exit_after(signal)));
+    const auto waited = std::chrono::steady_clock::now() - began;
+    if (waited < join_within) continue;
+    if (!limit)
+      limit =
+          awaits_seed(*peer_) ? std::min(within.value_or(slow_join_within), slow_join_within) : join_within;
+    if (waited < *limit) continue;
+    std::string detail = "cannot join through " + join_texts(join, ", ") + " within " +
+                         std::to_string(waited / std::chrono::seconds{1}) + " s";
+    if (!joined.error().detail.empty()) detail += " (" + joined.error().detail + ")";
+    return Error{Errc::unreachable,
+                 detail + ": check that 'boato node' runs there with the same network name and key"};
+  }
 }
 
 Client::~Client() {

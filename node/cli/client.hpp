@@ -41,7 +41,9 @@ class Client {
   static constexpr Duration join_within = std::chrono::seconds{5};
 
   // Errors: closed, unreachable (no node; joining failed), bad_config. `guest_only`: never a local node.
-  static Result<std::unique_ptr<Client>> open(const Config& config, bool guest_only, Signals& signals);
+  // `within` is the user's timeout, which shortens the wait for a slow seed.
+  static Result<std::unique_ptr<Client>> open(const Config& config, bool guest_only, Signals& signals,
+                                              std::optional<Duration> within = {});
   // Never a guest. Errors: closed.
   static Result<std::unique_ptr<Client>> open_local(const Config& config, Signals& signals);
   ~Client();
@@ -86,7 +88,8 @@ class Client {
 
  private:
   explicit Client(Signals& signals) : signals_{signals} {}
-  Result<void> become_guest(const Config& config, const std::vector<std::string>& join);
+  Result<void> become_guest(const Config& config, std::optional<Duration> within);
+  Result<void> await_join(const std::vector<std::string>& join, std::optional<Duration> within);
 
   [[nodiscard]] bool is_outage(const Json& item) const;
   Result<CloseReport> close_guest(Duration within);

@@ -191,7 +191,7 @@ Exit run_access(const Arguments& arguments, const Config& config, Report& report
   const auto rule = rule_from(access);
   if (!rule) return report.error(rule.error());
   Signals signals{SIGINT, SIGTERM};
-  const auto opened = Client::open(config, arguments.join_given, signals);
+  const auto opened = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!opened) return report.error(opened.error());
   Client& client = **opened;
   const bool listing = access.action == "ls";

@@ -117,7 +117,7 @@ Exit read_group(const Arguments& arguments, const Config& config, Report& report
   auto format = EventFormat::parse(arguments.sub.format);
   if (!format) return report.error(format.error());
   Signals signals{SIGINT, SIGTERM};
-  auto client = Client::open(config, arguments.join_given, signals);
+  auto client = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!client) return report.error(client.error());
   if (arguments.group.action == "join") (*client)->allow_reconnecting(config);
   return GroupReader{arguments, std::move(*format), **client, report}.run(signals);

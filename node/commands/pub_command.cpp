@@ -327,7 +327,7 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
 
 Exit run_pub(const Arguments& arguments, const Config& config, Report& report) {
   Signals signals{SIGINT, SIGTERM};
-  auto client = Client::open(config, arguments.join_given, signals);
+  auto client = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!client) return report.error(client.error());
   PubArguments pub = arguments.pub;
   (*client)->allow_reconnecting(config);

@@ -16,7 +16,7 @@ Exit run_consumer(const Arguments& arguments, const Config& config, Report& repo
   auto format = EventFormat::parse(arguments.queue.format);
   if (!format) return report.error(format.error());
   Signals signals{SIGINT, SIGTERM};
-  auto client = Client::open(config, arguments.join_given, signals);
+  auto client = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!client) return report.error(client.error());
   (*client)->allow_reconnecting(config);
   const Exit exit = QueueConsumer{arguments.queue, std::move(*format), **client, signals, report}.run();

@@ -137,7 +137,7 @@ Exit run_reply(const Arguments& arguments, const Config& config, Report& report)
   Signals signals{SIGINT, SIGTERM, SIGCHLD};
   JobPool jobs{arguments.request.command};
   if (const auto found = jobs.check_command(); !found) return report.error(found.error());
-  auto client = Client::open(config, arguments.join_given, signals);
+  auto client = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!client) return report.error(client.error());
   (*client)->allow_reconnecting(config);
   return Replier{arguments, jobs, **client, report}.run(signals);

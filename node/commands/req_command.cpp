@@ -82,7 +82,7 @@ Exit run_req(const Arguments& arguments, const Config& config, Report& report) {
   const ClientTime connect_by =
       std::chrono::steady_clock::now() + std::max<Duration>(arguments.request.within, Client::join_within);
   for (int pause_ms = 10;; pause_ms = std::min(2 * pause_ms, 500)) {
-    auto client = Client::open(config, arguments.join_given, signals);
+    auto client = Client::open(config, arguments.join_given, signals, arguments.within);
     if (!client) return report.error(client.error());
     request_with_payload(**client, req_request(arguments), *payload);
     const auto outcome = await_replies(arguments, **client, signals, report);

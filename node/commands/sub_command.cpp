@@ -352,7 +352,7 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
         "--ready-fd " + std::to_string(arguments.sub.ready_fd) + " is not an open descriptor");
   }
   Signals signals{SIGINT, SIGTERM};
-  auto client = Client::open(config, arguments.join_given, signals);
+  auto client = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!client) return report.error(client.error());
 
   (*client)->allow_reconnecting(config);

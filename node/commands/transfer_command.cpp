@@ -119,7 +119,7 @@ Exit transfer_with_file(const Arguments& arguments, const Config& config, Report
   if (const auto opened = writes ? Result<void>{} : file.open_input(kind, path); !opened)
     return report.error(opened.error());
   Signals signals{SIGINT, SIGTERM};
-  auto client = Client::open(config, arguments.join_given, signals);
+  auto client = Client::open(config, arguments.join_given, signals, arguments.within);
   if (!client) return report.error(client.error());
   if (const auto opened = writes ? file.open_output(kind, path) : Result<void>{}; !opened)
     return report.error(opened.error());

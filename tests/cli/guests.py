@@ -3,6 +3,7 @@
 """The identity of guests, and topics that have had more guests than they have room for streams."""
 import os
 import shutil
+import signal
 import subprocess
 
 from harness import LabTest, main
@@ -113,6 +114,15 @@ class Guests(LabTest):
         self.publish("x", "--wait-subs", "1")
         subscriber.need(lambda: subscriber.objects("event"), "the event")
         self.need_exit(self.lab.run("pub", "t", "y", "--join", self.node.address, "--wait-subs", "2", "-W", "1s"), 6)
+
+    def test_a_guest_waits_longer_for_a_slow_seed_than_for_a_refusal_or_its_timeout(self):
+        self.start_node()
+        self.node.send(signal.SIGSTOP)
+        patient = self.lab.start("patient", "topic", "ls", "--join", self.node.address)
+        self.need_exit(self.lab.run("pub", "t", "x", "--join", self.node.address, "-W", "1s"), 3, "cannot join")
+        self.need_exit(self.lab.run("pub", "t", "x", "--join", self.lab.address()), 3, "Connection refused")
+        self.node.send(signal.SIGCONT)
+        self.assertEqual(patient.wait(), 0, patient.err())
 
 
 if __name__ == "__main__":

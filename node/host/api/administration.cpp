@@ -221,6 +221,13 @@ Result<void> recover_topic(Peer& peer, const RecoveryPlan& plan, Duration within
                "the survivor has not taken over " + plan.topic + " yet: check that it runs this release"};
 }
 
+bool awaits_seed(const Peer& peer) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  const auto awaits =
+      impl.common->inbox.call([&] { return impl.host->connectivity().seeds().awaits_answer(); });
+  return awaits && *awaits;
+}
+
 void set_debug_log(Peer& peer, bool enabled) {
   const PeerImpl& impl = PeerAccess::impl(peer);
   impl.common->inbox.call([&] { impl.host->log().set_debug(enabled); });

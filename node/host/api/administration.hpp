@@ -16,5 +16,7 @@ namespace boato {
   return replica.answered && replica.keeps.configuration > 0;
 }
 [[nodiscard]] bool has_quorum(const std::vector<ReplicaInfo>& replicas);
+// For a peer that has not joined: one of its seeds has not refused it, and may only be slow.
+[[nodiscard]] bool awaits_seed(const Peer& peer);
 
 }  // namespace boato

@@ -36,6 +36,7 @@ struct DialFailure {
   Time at{};
   unsigned refusals = 0;  // dials in a row that connected, and then failed in the handshake
   bool own = false;       // this peer's own identity answered
+  bool timed_out = false;
 };
 
 class Network {

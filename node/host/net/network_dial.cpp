@@ -168,8 +168,10 @@ void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, Cl
   }
   if (own_id || why == CloseReason::wrong_peer) note_vacant(each, c.remote);
   if (each.is_remembered()) remember(now, c.remote, std::move(text), refused);
-  if (const auto failure = dial_failures_.find(c.remote); failure != dial_failures_.end() && own_id)
-    failure->second.own = true;
+  if (const auto failure = dial_failures_.find(c.remote); failure != dial_failures_.end()) {
+    failure->second.own |= own_id;
+    failure->second.timed_out = why == CloseReason::timeout;
+  }
   try_next(now, c.dial);
 }
 

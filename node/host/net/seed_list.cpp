@@ -62,4 +62,11 @@ std::string SeedList::failures() const {
   return text;
 }
 
+bool SeedList::awaits_answer() const {
+  return std::ranges::any_of(addresses_, [this](const Address& address) {
+    const auto failure = network_.dial_failures().find(address);
+    return failure == network_.dial_failures().end() || failure->second.timed_out;
+  });
+}
+
 }  // namespace boato

@@ -22,6 +22,8 @@ class SeedList {
   [[nodiscard]] const std::vector<Address>& addresses() const { return addresses_; }
   // Why names cannot be resolved and dials fail, in one line. Empty if nothing has failed.
   [[nodiscard]] std::string failures() const;
+  // True if some address has neither accepted nor refused its last dial.
+  [[nodiscard]] bool awaits_answer() const;
 
  private:
   void collect();
