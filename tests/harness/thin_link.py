@@ -23,8 +23,9 @@ class ThinLink(TwoSites):
         await_links(self.nodes)
         return self
 
-    def narrow(self, kbit_per_s, loss=0):
-        self.command(f"{kbit_per_s * 125} {loss}")
+    def narrow(self, kbit_per_s, loss=0, per_connection=False):
+        """On a shared link, one connection can keep the queue full, so that another gets nothing."""
+        self.command(f"{kbit_per_s * 125} {loss} {int(per_connection)}")
 
     def received_at(self, node):
         """The bytes of all IP packets that have reached the site of a process."""

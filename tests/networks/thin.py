@@ -64,7 +64,7 @@ class Thin(NetworkTest):
         link.narrow(100_000)
 
     def guests_behind_many_names(self, *commands):
-        """Runs the commands at once, on a link that needs half a minute for the list of topics."""
+        """Runs the commands at once, on a link that needs half a minute for each list of topics."""
         link = ThinLink(self.lab)
         server = link.node(0, disk=True)
         requests = [{"do": "topic", "topic": name, "create": True, "contract": {}} for name in NAMES]
@@ -72,7 +72,7 @@ class Thin(NetworkTest):
         server.run("queue", "create", "jobs", "--replicas", "1").ok()
         server.run("topic", "create", "log", "--durability", "disk", "--replicas", "1").ok()
         server.run("pub", "log", "first").ok()
-        link.narrow(48 * len(commands))
+        link.narrow(48, per_connection=True)
         return [self.lab.start("guest", *command.split(), "--json", "--join", server.address,
                                enter=link.spaces[1].enter) for command in commands]
 
