@@ -18,6 +18,7 @@
 from collections import Counter, defaultdict, namedtuple
 from itertools import combinations
 
+from plan import GROUP_TOPIC
 from record import IMPLICIT, NEVER, Contract, Ending
 
 Fault = namedtuple("Fault", "rule topic text")
@@ -32,11 +33,30 @@ def is_drain_disturbed(record, run):
     return any(began < run.ended + DRAIN_SECONDS and until >= run.ended for began, until in absences + record.cuts)
 
 
+def may_be_in_memory(record, topic):
+    name = topic.removeprefix("boato/queue/")
+    if name.startswith("group/"):  # A group that is older than its disk topic stays in memory.
+        created = min((change.ended for change in record.queue_changes
+                       if change.topic == GROUP_TOPIC and change.answer == "done"), default=NEVER)
+        return any(take.topic == GROUP_TOPIC and take.began <= created for take in record.takes)
+    return any(change.topic == name and change.answer != "refused" and change.contract and not change.contract.disk
+               for change in record.changes + record.queue_changes)
+
+
+def lacks_quorum_in_memory(record, run):
+    """A topic in memory has no quorum for a hand-over after one replica is lost for good and another has restarted."""
+    earlier = [other for other in record.nodes if other.ended < run.ended]
+    return (any(other.back == NEVER for other in earlier) and any(other.back < NEVER for other in earlier)
+            and bool(run.unfinished) and all(may_be_in_memory(record, topic) for topic in run.unfinished))
+
+
 def check(record):
     faults = [Fault("node", "", text) for text in record.troubles]
     for run in record.nodes:
         allowed = (None, 0, 8, -9) if run.signalled else (None,)
-        if run.code not in allowed and not (run.code == 6 and run.signalled and is_drain_disturbed(record, run)):
+        if run.signalled and (is_drain_disturbed(record, run) or lacks_quorum_in_memory(record, run)):
+            allowed += (6,)
+        if run.code not in allowed:
             faults.append(Fault("node", "", f"{run.name} ended with {run.code}"))
     names = {item.topic for item in record.events + record.changes} | set(record.endings)
     for name in sorted(names):

@@ -4,7 +4,8 @@
 import unittest
 
 from checker import check
-from record import IMPLICIT, Change, Contract, Ending, Event, Reader, Record, Run, View
+from plan import GROUP_TOPIC
+from record import IMPLICIT, Change, Contract, Ending, Event, Reader, Record, Run, Take, View
 
 DISK = Contract(durability="disk")
 TOTAL = Contract(order="total")
@@ -363,6 +364,23 @@ class Checking(unittest.TestCase):
         self.expect("node")
         self.kill(self.b)
         self.expect()
+
+    def test_a_lost_majority_excuses_only_the_hand_over_of_what_is_in_memory(self):
+        group, queue = "boato/queue/group/walk/1", "boato/queue/q"
+        self.record.queue_changes += [Change(name, self.a, View(), 0, 1, "done", contract=DISK)
+                                      for name in (GROUP_TOPIC, "q")]
+        self.record.takes.append(take := Take(GROUP_TOPIC, began=0))
+        self.a.code, self.a.signalled, self.a.ended, self.a.unfinished = 6, True, 100, (group,)
+        self.kill(self.b, back=False)
+        self.expect("node")
+        self.kill(self.c)
+        self.expect()
+        self.a.unfinished = (group, queue)
+        self.expect("node")
+        self.record.queue_changes[-1].contract = TOTAL
+        self.expect()
+        take.began = 2
+        self.expect("node")
 
     def test_a_node_must_not_crash_when_it_stops(self):
         self.a.code, self.a.signalled = -6, True

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """The processes of a walk: commands with timed output, and nodes that stop, pause and start again."""
 import json
+import re
 import signal
 import socket
 import subprocess
@@ -134,6 +135,8 @@ class Member:
             if line and view.mark == CONFIGURED_MARK:
                 change.answer, change.replicas = "done", view.replicas
         run.code = child.wait(None)
+        if named := re.search("the hand-over of (.*) did not finish", child.last_error()):
+            run.unfinished = tuple(named[1].split(", "))
         if not run.signalled:
             run.ended, self.ready = cluster.now(), False
         cluster.log(f"ended {run.name} with {run.code} {child.last_error() if run.code not in (0, -9) else ''}")

@@ -39,6 +39,7 @@ class Run:
     back: float = NEVER  # when the same peer was ready again
     code: int = None
     signalled: bool = False
+    unfinished: tuple = ()  # the topics that it could not hand over
     pauses: list = field(default_factory=list)  # (from, until)
     clock: int = 0
     folder: bool = False  # it has a data folder
