@@ -135,8 +135,9 @@ class Member:
             if line and view.mark == CONFIGURED_MARK:
                 change.answer, change.replicas = "done", view.replicas
         run.code = child.wait(None)
-        if named := re.search("the hand-over of (.*) did not finish", child.last_error()):
+        if named := re.search("the hand-over of (.*) did not finish", child.started.err()):  # log lines may follow
             run.unfinished = tuple(named[1].split(", "))
+            cluster.log(f"{run.name} did not hand over {named[1]}")
         if not run.signalled:
             run.ended, self.ready = cluster.now(), False
         cluster.log(f"ended {run.name} with {run.code} {child.last_error() if run.code not in (0, -9) else ''}")
