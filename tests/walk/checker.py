@@ -43,18 +43,24 @@ def may_be_in_memory(record, topic):
                for change in record.changes + record.queue_changes)
 
 
-def lacks_quorum_in_memory(record, run):
+def lacks_quorum_in_memory(record, topic, at):
     """A topic in memory has no quorum for a hand-over after one replica is lost for good and another has restarted."""
-    earlier = [other for other in record.nodes if other.ended < run.ended]
-    return (any(other.back == NEVER for other in earlier) and any(other.back < NEVER for other in earlier)
-            and bool(run.unfinished) and all(may_be_in_memory(record, topic) for topic in run.unfinished))
+    ended = [run for run in record.nodes if run.ended < at and run.peer in record.replicas.get(topic, ())]
+    lost = {run.peer for run in ended if run.back == NEVER}
+    restarted = {run.peer for run in ended} - lost
+    return bool(lost and restarted) and may_be_in_memory(record, topic)
+
+
+def is_hand_over_excused(record, run):
+    return is_drain_disturbed(record, run) or bool(run.unfinished) and all(
+        lacks_quorum_in_memory(record, topic, run.ended) for topic in run.unfinished)
 
 
 def check(record):
     faults = [Fault("node", "", text) for text in record.troubles]
     for run in record.nodes:
         allowed = (None, 0, 8, -9) if run.signalled else (None,)
-        if run.signalled and (is_drain_disturbed(record, run) or lacks_quorum_in_memory(record, run)):
+        if run.signalled and is_hand_over_excused(record, run):
             allowed += (6,)
         if run.code not in allowed:
             faults.append(Fault("node", "", f"{run.name} ended with {run.code}"))

@@ -370,6 +370,7 @@ class Checking(unittest.TestCase):
         self.record.queue_changes += [Change(name, self.a, View(), 0, 1, "done", contract=DISK)
                                       for name in (GROUP_TOPIC, "q")]
         self.record.takes.append(take := Take(GROUP_TOPIC, began=0))
+        self.record.replicas = {group: set(PEERS), queue: set(PEERS)}
         self.a.code, self.a.signalled, self.a.ended, self.a.unfinished = 6, True, 100, (group,)
         self.kill(self.b, back=False)
         self.expect("node")
@@ -380,6 +381,23 @@ class Checking(unittest.TestCase):
         self.record.queue_changes[-1].contract = TOTAL
         self.expect()
         take.began = 2
+        self.expect("node")
+
+    def test_only_faults_of_two_replicas_excuse_a_hand_over(self):
+        self.create(TOTAL)
+        self.a.code, self.a.signalled, self.a.ended, self.a.unfinished = 6, True, 100, ("t",)
+        self.kill(self.b, back=False)
+        self.kill(self.c)
+        for replicas, rules in (("ABC", ()), ("ABD", ("node",)), ("ACD", ("node",))):
+            self.record.replicas["t"] = set(replicas)
+            self.expect(*rules)
+
+    def test_one_replica_that_restarts_and_is_then_lost_leaves_a_quorum(self):
+        self.create(TOTAL)
+        self.record.replicas["t"] = set(PEERS)
+        self.a.code, self.a.signalled, self.a.ended, self.a.unfinished = 6, True, 100, ("t",)
+        self.kill(self.b)
+        self.kill(self.record.nodes[-1], back=False)
         self.expect("node")
 
     def test_a_node_must_not_crash_when_it_stops(self):

@@ -214,6 +214,8 @@ class Member:
         answers = self.ask(run, {"do": "topics"}, {"do": "peers"})
         if not answers or any(item["t"] == "error" for items in answers for item in items):
             return View()
+        for item in answers[0]:
+            self.cluster.record.replicas.setdefault(item["topic"], set()).update(item["replicas"])
         topic = next((item for item in answers[0] if item["topic"] == name), None)
         linked = {item["id"] for item in answers[1]}
         whole = all(node.ready and not node.paused and (node is self or node.run.peer in linked)

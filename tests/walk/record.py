@@ -144,6 +144,7 @@ class Record:
     events: list = field(default_factory=list)
     readers: list = field(default_factory=list)
     resizes: list = field(default_factory=list)  # (time, topic) of updates; the topic is None if a node left
+    replicas: dict = field(default_factory=dict)  # for each topic, the peers that any node has named as a replica
     endings: dict = field(default_factory=dict)
     troubles: list = field(default_factory=list)  # nodes that did not start or stop
     cuts: list = field(default_factory=list)  # (from, until) of partitions
