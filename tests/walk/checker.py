@@ -35,10 +35,8 @@ def is_drain_disturbed(record, run):
 
 def may_be_in_memory(record, topic):
     name = topic.removeprefix("boato/queue/")
-    if name.startswith("group/"):  # A group that is older than its disk topic stays in memory.
-        created = min((change.ended for change in record.queue_changes
-                       if change.topic == GROUP_TOPIC and change.answer == "done"), default=NEVER)
-        return any(take.topic == GROUP_TOPIC and take.began <= created for take in record.takes)
+    if name.startswith("group/"):
+        return record.may_have_group_in_memory(GROUP_TOPIC)
     return any(change.topic == name and change.answer != "refused" and change.contract and not change.contract.disk
                for change in record.changes + record.queue_changes)
 
@@ -52,8 +50,9 @@ def lacks_quorum_in_memory(record, topic, at):
 
 
 def is_hand_over_excused(record, run):
-    return is_drain_disturbed(record, run) or bool(run.unfinished) and all(
-        lacks_quorum_in_memory(record, topic, run.ended) for topic in run.unfinished)
+    if is_drain_disturbed(record, run):
+        return True
+    return bool(run.unfinished) and all(lacks_quorum_in_memory(record, topic, run.ended) for topic in run.unfinished)
 
 
 def check(record):

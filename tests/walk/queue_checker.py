@@ -104,11 +104,11 @@ class Group(Queue):
     """`changes` are the creations of its disk topic. A member may have started before them."""
 
     def created(self):
-        return min((change.ended for change in self.changes if change.answer == "done"), default=NEVER)
+        return self.record.created(self.name)
 
     def is_safe(self):
-        """A group that is older than its topic stays in memory. After a loss it reads events again."""
-        return all(take.began > self.created() for take in self.takes)
+        """After a loss, a group in memory reads events again."""
+        return not self.record.may_have_group_in_memory(self.name)
 
     def is_repeat(self, put):
         """In a topic, `duplicate` only says that the publisher has sent the event again."""

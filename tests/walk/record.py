@@ -158,3 +158,12 @@ class Record:
     def is_cut(self, since, until=None):
         """True if the network was partitioned at that time, or at some time in between."""
         return any(began <= (until or since) and since < ended for began, ended in self.cuts)
+
+    def created(self, topic):
+        """When the first creation of a queue, or of the group's topic, returned with success."""
+        return min((change.ended for change in self.queue_changes if change.topic == topic and change.answer == "done"),
+                   default=NEVER)
+
+    def may_have_group_in_memory(self, topic):
+        """A group that is older than its disk topic stays in memory."""
+        return any(take.topic == topic and take.began <= self.created(topic) for take in self.takes)
