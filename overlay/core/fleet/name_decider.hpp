@@ -4,7 +4,8 @@
 // A decision also needs so many replicas of the name's last topic that the others are no quorum. That topic
 // could otherwise acknowledge events behind a partition, while its successor does too.
 //
-// A decision advances only while its caller polls it. Nothing is created after the caller has given up.
+// A decision advances only while its caller polls it. If the caller gives up after a node has accepted its
+// proposal, the next creation of that name can adopt the proposal.
 #pragma once
 
 #include <boato/result.hpp>
