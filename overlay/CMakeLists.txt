@@ -297,6 +297,7 @@ target_sources(boato PRIVATE
   core/outbox/disk_outbox.cpp
   core/outbox/outbox_log.cpp
   core/per_topic/announced_runs.cpp
+  core/per_topic/ordering.cpp
   core/per_topic/own_stream.cpp
   core/per_topic/topic_readers.cpp
   core/replicas/catch_up_survey.cpp

@@ -9,6 +9,8 @@
 #include "overlay/membership/amendments.hpp"
 #include "overlay/membership/log_start.hpp"
 #include "overlay/membership/placement_rule.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 namespace boato {
 

@@ -4,6 +4,7 @@
 // version wins, so tables that have received the same statements are equal.
 #pragma once
 
+#include "overlay/access/config.hpp"
 #include "overlay/access/rights.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/wire/access_messages.hpp"
@@ -15,16 +16,6 @@
 #include <vector>
 
 namespace boato {
-
-struct AccessConfig {
-  // If it is set, only its rules count, and a peer has only the rights of its grant.
-  std::optional<PeerId> authority;
-  std::size_t rules_max = 32'768;  // x 2 KiB at most
-  Duration first_ban = std::chrono::minutes{1};
-  // Of one publisher. Receivers accept twice as much, which allows for bursts and duplicates.
-  std::uint64_t publisher_events_per_s = 20'000'000;
-  std::uint64_t publisher_bytes_per_s = std::uint64_t{16} << 30;
-};
 
 struct SignedRule {
   PeerId subject, issuer;

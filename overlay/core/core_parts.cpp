@@ -4,6 +4,7 @@
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/dispatch/joined_history.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
 

@@ -76,4 +76,56 @@ static_assert(MembershipConfig{}.active_min < MembershipConfig{}.active_target);
 static_assert(MembershipConfig{}.active_target < MembershipConfig{}.active_max);
 static_assert(MembershipConfig{}.active_max <= MembershipConfig{}.active_seed_max);
 
+struct DialerConfig {
+  std::size_t wishes_max = 128;        // more: the oldest that no event waits for is dropped
+  std::size_t parallel_max = 8;        // dials under way
+  std::size_t parallel_mass_max = 16;  // the same while a mass death is being repaired
+  std::uint32_t fresh_per_second = 8;  // to peers never authenticated: we are nobody's weapon
+  std::uint32_t known_per_second = 32;
+  std::size_t known_max = 512;     // peers once authenticated, 8 B each; the oldest is forgotten
+  std::size_t backoffs_max = 256;  // 24 B each; the one that ends first is forgotten
+  Duration wish_life = std::chrono::seconds{5};
+  Duration result_within =
+      std::chrono::seconds{8};  // a host that never reports cannot block a place for ever
+  Duration retry_first = std::chrono::milliseconds{500};
+  Duration retry_max = std::chrono::seconds{10};
+  Duration after_full = std::chrono::seconds{10};
+  Duration after_turned_away = std::chrono::seconds{2};  // seeds give links back as soon
+  // Shorter than what is owed is kept: who is surrounded by liars must be able to ask each of them again. A
+  // liar costs us a handshake and a signature in this time.
+  Duration after_protocol = std::chrono::seconds{10};
+  Duration after_denied = std::chrono::seconds{60};
+};
+
+struct DirectoryConfig {
+  std::size_t records_max = 65536;
+  std::size_t records_bytes_max = std::size_t{64} << 20;  // statements of all records
+  std::size_t per_creator_max = 32768;
+  std::size_t push_at_once = 3;
+  Duration names_after = std::chrono::milliseconds{50};
+  Duration names_late_after = std::chrono::seconds{1};  // for a record that is not pushed
+  Duration compare_every = std::chrono::seconds{60};
+  Duration compare_every_young = std::chrono::seconds{10};
+  Duration young = std::chrono::minutes{5};
+  Duration fetch_within = std::chrono::seconds{2};  // before another neighbour is asked for the same
+  std::size_t fetches_max = 1024;
+  std::size_t spreads_max = 1024;                         // beyond it, comparing finds the rest
+  std::size_t answer_bytes_max = std::size_t{512} << 10;  // of one fetch; the rest is asked for again
+  std::size_t names_per_answer = 1024;                    // of one comparison
+  std::size_t push_unasked_max = 8;                       // so few records are pushed, more are named
+  Duration tombstone_life = std::chrono::hours{24 * 7};
+  // So many removals of declared topics outlive tombstone_life, and four times as many while a node is down.
+  std::size_t old_removals_max = 4096;
+  Duration lease_min = std::chrono::minutes{1};  // of an implicit topic
+  Duration lease_max = std::chrono::minutes{10};
+};
+
+struct LinkBudgetConfig {
+  std::size_t soft_max = 128;                        // above it links go that we do not use, quietest first
+  Duration young = std::chrono::seconds{30};         // no link is given up before ...
+  Duration young_crowded = std::chrono::seconds{2};  // ... or, where there are too many, before ...
+  Duration young_theirs = std::chrono::seconds{10};  // ... and those that the other end uses, before
+  Duration quiet = std::chrono::seconds{60};         // no events for so long
+};
+
 }  // namespace boato

@@ -11,6 +11,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
+#include "overlay/membership/config.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -18,27 +19,6 @@
 #include <vector>
 
 namespace boato {
-
-struct DialerConfig {
-  std::size_t wishes_max = 128;        // more: the oldest that no event waits for is dropped
-  std::size_t parallel_max = 8;        // dials under way
-  std::size_t parallel_mass_max = 16;  // the same while a mass death is being repaired
-  std::uint32_t fresh_per_second = 8;  // to peers never authenticated: we are nobody's weapon
-  std::uint32_t known_per_second = 32;
-  std::size_t known_max = 512;     // peers once authenticated, 8 B each; the oldest is forgotten
-  std::size_t backoffs_max = 256;  // 24 B each; the one that ends first is forgotten
-  Duration wish_life = std::chrono::seconds{5};
-  Duration result_within =
-      std::chrono::seconds{8};  // a host that never reports cannot block a place for ever
-  Duration retry_first = std::chrono::milliseconds{500};
-  Duration retry_max = std::chrono::seconds{10};
-  Duration after_full = std::chrono::seconds{10};
-  Duration after_turned_away = std::chrono::seconds{2};  // seeds give links back as soon
-  // Shorter than what is owed is kept: who is surrounded by liars must be able to ask each of them again. A
-  // liar costs us a handshake and a signature in this time.
-  Duration after_protocol = std::chrono::seconds{10};
-  Duration after_denied = std::chrono::seconds{60};
-};
 
 // The link has ended before its first answer, for the other end has no room: many are joining there.
 [[nodiscard]] bool turned_away(Time now, const LinkInfo& link, CloseReason why);

@@ -18,6 +18,7 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/membership/administration.hpp"
 #include "overlay/membership/change_rates.hpp"
+#include "overlay/membership/config.hpp"
 #include "overlay/membership/directory_check.hpp"
 #include "overlay/membership/genesis.hpp"
 #include "overlay/membership/leases.hpp"
@@ -36,29 +37,6 @@
 #include <vector>
 
 namespace boato {
-
-struct DirectoryConfig {
-  std::size_t records_max = 65536;
-  std::size_t records_bytes_max = std::size_t{64} << 20;  // statements of all records
-  std::size_t per_creator_max = 32768;
-  std::size_t push_at_once = 3;
-  Duration names_after = std::chrono::milliseconds{50};
-  Duration names_late_after = std::chrono::seconds{1};  // for a record that is not pushed
-  Duration compare_every = std::chrono::seconds{60};
-  Duration compare_every_young = std::chrono::seconds{10};
-  Duration young = std::chrono::minutes{5};
-  Duration fetch_within = std::chrono::seconds{2};  // before another neighbour is asked for the same
-  std::size_t fetches_max = 1024;
-  std::size_t spreads_max = 1024;                         // beyond it, comparing finds the rest
-  std::size_t answer_bytes_max = std::size_t{512} << 10;  // of one fetch; the rest is asked for again
-  std::size_t names_per_answer = 1024;                    // of one comparison
-  std::size_t push_unasked_max = 8;                       // so few records are pushed, more are named
-  Duration tombstone_life = std::chrono::hours{24 * 7};
-  // So many removals of declared topics outlive tombstone_life, and four times as many while a node is down.
-  std::size_t old_removals_max = 4096;
-  Duration lease_min = std::chrono::minutes{1};  // of an implicit topic
-  Duration lease_max = std::chrono::minutes{10};
-};
 
 struct DirectoryChange {
   enum class Kind : std::uint8_t {

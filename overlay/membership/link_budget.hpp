@@ -6,20 +6,13 @@
 #pragma once
 
 #include "overlay/base/strong.hpp"
+#include "overlay/membership/config.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <vector>
 
 namespace boato {
-
-struct LinkBudgetConfig {
-  std::size_t soft_max = 128;                        // above it links go that we do not use, quietest first
-  Duration young = std::chrono::seconds{30};         // no link is given up before ...
-  Duration young_crowded = std::chrono::seconds{2};  // ... or, where there are too many, before ...
-  Duration young_theirs = std::chrono::seconds{10};  // ... and those that the other end uses, before
-  Duration quiet = std::chrono::seconds{60};         // no events for so long
-};
 
 struct LinkUse {
   LinkId link;

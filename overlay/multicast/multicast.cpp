@@ -2,6 +2,7 @@
 #include "overlay/multicast/multicast.hpp"
 
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
 #include "overlay/wire/view_messages.hpp"
 
@@ -18,10 +19,11 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       caster_{context_, ledger, rng_.fork("caster")},
       mesh_{context_, rng_.fork("mesh")},
       fingers_{context_, rng_.fork("fingers")},
-      puller_{context_, judge_, rng_.fork("puller")},
-      pull_server_{context_, ledger, judge_, signatures_},
+      judge_{std::make_unique<LossJudge>(context_)},
+      puller_{context_, *judge_, rng_.fork("puller")},
+      pull_server_{context_, ledger, *judge_, signatures_},
       courier_{context_, ledger, caster_.warm(), Rng{rng_}.fork("courier")},
-      voucher_{context_, judge_, courier_, Rng{rng_}.fork("voucher")},
+      voucher_{context_, *judge_, courier_, Rng{rng_}.fork("voucher")},
       router_{context_, participation_, send_log_, signatures_, courier_, summaries_},
       sparse_{context_, participation_, mesh_, puller_, courier_, voucher_},
       vouch_server_{context_, participation_, ledger, send_log_, signatures_, courier_, voucher_, router_},
@@ -31,17 +33,19 @@ Multicast::Multicast(const MulticastContext& context, CastLedger& ledger, Rng rn
       start_requester_{context_, participation_, rng_, caster_.warm(), start_server_, start_positions_},
       intake_{context_, participation_, signatures_, mesh_, puller_, voucher_, sparse_},
       relay_{context_, participation_, ledger, signatures_, caster_, mesh_, courier_, intake_},
-      detector_{context_, judge_,   participation_,   mesh_,
+      detector_{context_, *judge_,  participation_,   mesh_,
                 puller_,  voucher_, start_positions_, start_requester_},
       sync_{context_, participation_, rng_, caster_.warm(), mesh_, voucher_, detector_},
       selective_sender_{context_, send_log_, signatures_, courier_, voucher_, router_, sparse_},
       retransmitter_{context_, participation_, rng_, send_log_, caster_, router_},
       sender_(context_, participation_, send_log_, caster_, mesh_, courier_, voucher_, router_, intake_,
               selective_sender_, retransmitter_, summaries_),
-      feeder_{context_, ledger, signatures_, router_, judge_, start_server_} {
+      feeder_{context_, ledger, signatures_, router_, *judge_, start_server_} {
   context_.own_tag = stream_tag_in(context_, {context_.self.id, context_.self.incarnation});
   set_retention(context_.retention);
 }
+
+Multicast::~Multicast() = default;
 
 void Multicast::start(Time now) {
   participation_.join();
@@ -103,6 +107,11 @@ void Multicast::retire(Time now, StreamIndex stream) {
   context_.streams.retire(now, stream);
 }
 
+void Multicast::on(Time now, const LinkInfo& from, const wire::StartAsk& m, Effects& fx) {
+  // The frontiers of an order channel are evidence that no announcement is missing.
+  if (!m.early || !context_.to_all || judge_->is_intact()) start_server_.on(now, from, m, fx);
+}
+
 void Multicast::start_from_store(Time now) {
   participation_.begin_receiving(now);
   start_requester_.finish(now);
@@ -121,7 +130,7 @@ void Multicast::on_unreadable(const Duty& duty, Effects& fx) {
 }
 
 void Multicast::expect(Time now, StreamTag tag, Seq upto) {
-  judge_.on_committed(tag, upto);
+  judge_->on_committed(tag, upto);
   if (const auto stream = sparse_.expect(now, tag))
     voucher_.expect(now, *stream, upto);
   else
@@ -143,7 +152,7 @@ std::string Multicast::obstacle_to_routing() const {
 }
 
 void Multicast::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
-  judge_.holders().on_alive(link.peer);
+  judge_->holders().on_alive(link.peer);
   caster_.on_link_up(now, link, fx);
   courier_.on_link_up(now, link, fx);
   selective_sender_.drain_unreachable(now, fx);
@@ -169,7 +178,7 @@ void Multicast::on_dial_failed(Time now, const PeerId& peer, Effects& fx) {
 }
 
 void Multicast::on_member_joined(Time now, const PeerId& peer, Effects& fx) {
-  judge_.holders().on_alive(peer);
+  judge_->holders().on_alive(peer);
   mesh_.on_member_joined(now);
   fingers_.on_change(now);
   on_member_changed(now, peer, fx);
@@ -189,14 +198,14 @@ Time Multicast::next_deadline() const {
   return std::min({caster_.next_deadline(), mesh_.next_deadline(), fingers_.next_deadline(),
                    puller_.next_deadline(), courier_.next_deadline(), voucher_.next_deadline(),
                    retransmitter_.next_deadline(), start_requester_.next_deadline(),
-                   summaries_.next_deadline(), judge_.next_deadline()});
+                   summaries_.next_deadline(), judge_->next_deadline()});
 }
 
 void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::vector<Puller::Lost>& lost) {
   caster_.on_deadline(now, fx);
   mesh_.on_deadline(now, fx);
   fingers_.on_deadline(now, caster_.warm(), fx);
-  judge_.on_deadline(now, fx);
+  judge_->on_deadline(now, fx);
   if (repairs_waiting) puller_.put_off(now);
   puller_.on_deadline(now, mesh_, caster_.warm(), fx, lost);
   courier_.on_deadline(now, fx);

@@ -9,7 +9,6 @@
 #include "overlay/multicast/publish/batch_sender.hpp"
 #include "overlay/multicast/receive/cast_relay.hpp"
 #include "overlay/multicast/receive/frontier_sync.hpp"
-#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/pull_server.hpp"
 #include "overlay/multicast/selective/orphan_recovery.hpp"
 #include "overlay/multicast/selective/vouch_server.hpp"
@@ -17,6 +16,7 @@
 #include "overlay/multicast/tree/fingers.hpp"
 #include "overlay/wire/leaf_messages.hpp"
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -25,6 +25,8 @@
 
 namespace boato {
 
+class LossJudge;
+
 struct MulticastCounts {
   std::uint64_t received = 0, duplicates = 0, lost = 0;
 };
@@ -32,6 +34,7 @@ struct MulticastCounts {
 class Multicast {
  public:
   Multicast(const MulticastContext& context, CastLedger& ledger, Rng rng);
+  ~Multicast();
   // The parts refer to each other, so the object stays in place.
   Multicast(const Multicast&) = delete;
   Multicast& operator=(const Multicast&) = delete;
@@ -83,10 +86,7 @@ class Multicast {
   [[nodiscard]] std::uint64_t mark() const { return start_server_.mark().number; }
   [[nodiscard]] std::uint64_t mark_generation() const { return start_server_.mark().generation; }
   [[nodiscard]] std::set<StreamTag>& streams_beyond_mark() { return start_server_.streams_beyond_mark(); }
-  void on(Time now, const LinkInfo& from, const wire::StartAsk& m, Effects& fx) {
-    // The frontiers of an order channel are evidence that no announcement is missing.
-    if (!m.early || !context_.to_all || judge_.is_intact()) start_server_.on(now, from, m, fx);
-  }
+  void on(Time now, const LinkInfo& from, const wire::StartAsk& m, Effects& fx);
   template <class StartAt>
   void on(Time now, const LinkInfo& from, const wire::StartTell& m, Effects& fx, StartAt&& start_at) {
     if (participation_.started()) return detector_.on(now, from, m, fx);
@@ -135,8 +135,8 @@ class Multicast {
 
   // --- Repair.
 
-  [[nodiscard]] LossJudge& judge() { return judge_; }
-  [[nodiscard]] const LossJudge& judge() const { return judge_; }
+  [[nodiscard]] LossJudge& judge() { return *judge_; }
+  [[nodiscard]] const LossJudge& judge() const { return *judge_; }
   [[nodiscard]] bool is_cause_lost(Time now, StreamTag stream, Seq cause, Effects& fx) {
     return detector_.is_cause_lost(now, stream, cause, fx);
   }
@@ -279,7 +279,7 @@ class Multicast {
   Caster caster_;
   Mesh mesh_;
   Fingers fingers_;
-  LossJudge judge_{context_};
+  std::unique_ptr<LossJudge> judge_;  // A pointer, so that only its users depend on its header.
   Puller puller_;
   PullServer pull_server_;
 

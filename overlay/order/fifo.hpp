@@ -11,6 +11,7 @@
 
 #include "overlay/base/ring.hpp"
 #include "overlay/effects/effects.hpp"
+#include "overlay/order/config.hpp"
 #include "overlay/order/hold_budget.hpp"
 #include "overlay/order/outlet.hpp"
 #include "overlay/order/waiting.hpp"
@@ -25,11 +26,6 @@
 #include <vector>
 
 namespace boato {
-
-struct FifoConfig {
-  Duration gap_wait = std::chrono::milliseconds{200};  // unreliable topics only
-  Duration cause_wait = std::chrono::seconds{2};       // between two searches for a missing cause
-};
 
 // How many wait, and for how many holes.
 struct HeldBack {

@@ -13,6 +13,7 @@
 #include "overlay/base/slab.hpp"
 #include "overlay/base/slab_rest.hpp"
 #include "overlay/effects/effects.hpp"
+#include "overlay/stream/config.hpp"
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/batch.hpp"
 
@@ -22,14 +23,6 @@
 #include <vector>
 
 namespace boato {
-
-struct EventCacheConfig {
-  Duration age_max = std::chrono::seconds{60};
-  std::size_t bytes_max = std::size_t{64} << 20;
-  std::size_t batches_max = 262'144;                  // x 80 B = 20 MiB of our own beside the bytes
-  std::size_t spare_bytes = std::size_t{2} << 20;     // up to this size, it also keeps what every member has
-  std::size_t report_bytes = std::size_t{512} << 10;  // between two reports of a member's progress
-};
 
 // A cached batch, never reused: a stale one finds nothing.
 using CacheId = Strong<struct CacheIdTag, std::uint64_t>;

@@ -11,6 +11,7 @@
 #include <boato/result.hpp>
 
 #include "overlay/base/crypto.hpp"
+#include "overlay/stream/config.hpp"
 #include "overlay/stream/hearsay.hpp"
 #include "overlay/stream/retired_streams.hpp"
 #include "overlay/stream/stream.hpp"
@@ -22,19 +23,6 @@
 #include <vector>
 
 namespace boato {
-
-struct StreamSetConfig {
-  std::size_t streams_max = 65'536;  // x 150 B = 10 MiB a topic
-  std::size_t unnamed_max = 65'536;  // Of them known by tag only, as all are at a new subscriber.
-  std::size_t heard_max = 4'096;     // x 56 B: tags a neighbour told of, no batch seen yet
-  // So many finished streams stay in the set after their events have expired. A member that was away for
-  // longer than the retention learns from them that it has missed events.
-  std::size_t expired_kept = 256;
-  std::size_t tombstones_kept = 8'192;   // x 32 B; further ones are dropped once nobody mentions them
-  std::size_t tombstones_max = 262'144;  // x 32 B = 8 MiB a topic
-  // A disk topic keeps so many ended streams in memory. The others go to its list, `ended_at_once` at a time.
-  std::size_t ended_kept = 256, ended_at_once = 256;
-};
 
 class StreamSet {
  public:

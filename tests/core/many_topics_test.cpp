@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The work of a peer with many idle topics is bounded, and an active topic does not wait behind them.
 #include "overlay/queue/service.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "tests/core/lifecycle_lab.hpp"
 
 #include <gtest/gtest.h>

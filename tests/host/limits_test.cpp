@@ -5,6 +5,7 @@
 #include <boato/device.hpp>
 
 #include "node/host/config/settings.hpp"
+#include "overlay/membership/dialer.hpp"
 #include "overlay/membership/link_budget.hpp"
 #include "overlay/wire/membership_messages.hpp"
 #include "tests/host/lab.hpp"

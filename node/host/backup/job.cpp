@@ -5,6 +5,7 @@
 #include "node/host/api/history_scan.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/membership/placement_rule.hpp"
 
 #include <algorithm>

@@ -16,6 +16,7 @@
 #include "node/host/queues/binding.hpp"
 #include "node/host/queues/descriptions.hpp"
 #include "overlay/fleet/node_register.hpp"
+#include "overlay/membership/domains.hpp"
 
 #include <sys/stat.h>
 

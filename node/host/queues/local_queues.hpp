@@ -7,6 +7,7 @@
 
 #include "overlay/core/inspect/tight_limits.hpp"
 #include "overlay/core/links/direct_messages.hpp"
+#include "overlay/effects/effects.hpp"
 
 #include <functional>
 #include <map>

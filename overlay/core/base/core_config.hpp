@@ -1,23 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "overlay/access/access_table.hpp"
+#include "overlay/access/config.hpp"
 #include "overlay/fleet/config.hpp"
 #include "overlay/membership/config.hpp"
-#include "overlay/membership/dialer.hpp"
-#include "overlay/membership/directory.hpp"
-#include "overlay/membership/link_budget.hpp"
 #include "overlay/multicast/base/config.hpp"
-#include "overlay/order/fifo.hpp"
-#include "overlay/order/hold_budget.hpp"
-#include "overlay/order/total.hpp"
+#include "overlay/order/config.hpp"
 #include "overlay/past/config.hpp"
 #include "overlay/relay/config.hpp"
 #include "overlay/replica/config.hpp"
 #include "overlay/roster/roster_config.hpp"
 #include "overlay/sequencer/config.hpp"
-#include "overlay/stream/event_cache.hpp"
-#include "overlay/stream/stream_set.hpp"
+#include "overlay/stream/config.hpp"
 
 namespace boato {
 

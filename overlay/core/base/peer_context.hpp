@@ -2,6 +2,7 @@
 // The state that all classes of the core share: configuration, effects and the peer-wide protocol machines.
 #pragma once
 
+#include "overlay/access/access_table.hpp"
 #include "overlay/core/base/core_config.hpp"
 #include "overlay/core/base/frame.hpp"
 #include "overlay/core/base/watch_list.hpp"
@@ -15,6 +16,7 @@
 #include "overlay/membership/membership.hpp"
 #include "overlay/multicast/repair/reconciler.hpp"
 #include "overlay/multicast/tree/cast_ledger.hpp"
+#include "overlay/order/hold_budget.hpp"
 #include "overlay/stream/event_cache.hpp"
 
 #include <cstdint>

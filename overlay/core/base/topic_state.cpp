@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/base/topic_state.hpp"
 
+#include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/sequencer/order_voter.hpp"
+
 #include <algorithm>
 #include <memory>
 
@@ -24,6 +29,7 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                   ? nullptr
                   : std::make_unique<RosterMachine>(world.config.roster, record.id, world.self, world.records,
                                                     world.slabs, world.links, rng.fork("roster"))},
+      members_{roster().roster()},
       streams{world.config.streams, record.id, *world.self.crypto},
       delivery{world.config.fifo, record.tag, record.contract, streams, world.holds, world.config.total},
       replication{record.replicas.empty()
@@ -67,6 +73,15 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
     multicast.judge().set_own_state([this] {
       return LossJudge::OwnState{replication->is_whole(), replication->settling.unsettled()};
     });
+}
+
+TopicState::~TopicState() = default;
+
+bool TopicState::lacks_evidence() const {
+  return replication->lost ||
+         (history_server && history_server->transfer && !replication->is_whole() &&
+          history_server->transfer->lacks_witnesses()) ||
+         (voter() && voter()->has_lost_log());
 }
 
 // The frontier of a sparse stream can move without a batch, so it does not show that the stream was looked

@@ -4,6 +4,9 @@
 //
 // Only TopicTable gives mutable access to a topic, and it reschedules the topic afterwards. A const topic
 // must therefore give only const access to everything that it owns.
+//
+// Most of the core includes this header, so it only declares the machines that it holds by pointer. A source
+// that calls one of them includes the header of that machine.
 #pragma once
 
 #include "overlay/core/base/core_config.hpp"
@@ -23,12 +26,15 @@
 #include "overlay/core/per_topic/use_counts.hpp"
 #include "overlay/multicast/multicast.hpp"
 #include "overlay/order/outlets.hpp"
-#include "overlay/roster/roster_machine.hpp"
 #include "overlay/wire/contract.hpp"
 
 #include <string>
 
 namespace boato {
+
+class OrderVoter;
+class RosterMachine;
+struct Telling;
 
 class TopicState {
  public:
@@ -55,6 +61,7 @@ class TopicState {
   // For an order channel, `ordered` is the topic that it orders. That topic must outlive the channel.
   TopicState(const World& world, const TopicRecord& record, TopicSlot topic_slot, const Opening& how, Rng rng,
              TopicState* ordered);
+  ~TopicState();
   TopicState(const TopicState&) = delete;
   TopicState& operator=(const TopicState&) = delete;
 
@@ -79,16 +86,11 @@ class TopicState {
   // An order channel uses the roster machine of its topic.
   [[nodiscard]] RosterMachine& roster() { return *application_topic().roster_; }
   [[nodiscard]] const RosterMachine& roster() const { return *application_topic().roster_; }
-  [[nodiscard]] const Roster& members() const { return roster().roster(); }
+  [[nodiscard]] const Roster& members() const { return members_; }
 
   [[nodiscard]] bool replica() const { return replication && replication->holder; }
   // This replica has lost its copy, or cannot reach the replicas that prove what it must hold.
-  [[nodiscard]] bool lacks_evidence() const {
-    return replication->lost ||
-           (history_server && history_server->transfer && !replication->is_whole() &&
-            history_server->transfer->lacks_witnesses()) ||
-           (voter() && voter()->has_lost_log());
-  }
+  [[nodiscard]] bool lacks_evidence() const;
   // Null unless this peer is a voter of the topic.
   [[nodiscard]] OrderVoter* voter() { return ordering ? ordering->voter() : nullptr; }
   [[nodiscard]] const OrderVoter* voter() const { return ordering ? ordering->voter() : nullptr; }
@@ -135,6 +137,7 @@ class TopicState {
   Contract contract_;
   TopicState* const ordered_;
   Owned<RosterMachine> roster_;  // null in an order channel
+  const Roster& members_;
 
  public:
   UseCounts uses;

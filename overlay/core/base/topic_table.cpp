@@ -2,6 +2,8 @@
 #include "overlay/core/base/topic_table.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 #include <functional>

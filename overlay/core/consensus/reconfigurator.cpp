@@ -4,6 +4,9 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
 #include "overlay/membership/replica_history.hpp"
+#include "overlay/past/numbered_reader.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 #include <string>

@@ -4,6 +4,7 @@
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/order/numbered_run.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 #include <array>

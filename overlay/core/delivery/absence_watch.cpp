@@ -2,6 +2,8 @@
 #include "overlay/core/delivery/absence_watch.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/past/reading.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>

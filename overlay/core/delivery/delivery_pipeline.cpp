@@ -3,8 +3,12 @@
 
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/order/numbered_run.hpp"
+#include "overlay/past/numbered_reader.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/configuration_number.hpp"
 #include "overlay/wire/placeholder.hpp"

@@ -4,7 +4,10 @@
 #include <boato/compaction.hpp>
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/past/numbered_position.hpp"
+#include "overlay/past/numbered_reader.hpp"
+#include "overlay/past/reading.hpp"
 
 #include <algorithm>
 #include <utility>

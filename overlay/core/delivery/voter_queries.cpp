@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/configuration_number.hpp"
 

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/membership/spare_contact.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <string>
 #include <vector>

@@ -2,6 +2,7 @@
 #include "overlay/core/directory/lease_keeper.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/roster/roster_machine.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>

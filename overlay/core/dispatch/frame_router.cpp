@@ -8,6 +8,8 @@
 #include "overlay/core/ended/waiting_requests.hpp"
 #include "overlay/core/links/relay_driver.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/wire/batch_chain.hpp"
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"

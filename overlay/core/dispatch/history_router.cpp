@@ -5,6 +5,8 @@
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/ended/ended_streams.hpp"
+#include "overlay/past/numbered_reader.hpp"
+#include "overlay/past/reading.hpp"
 #include "overlay/past/spans.hpp"
 
 namespace boato {

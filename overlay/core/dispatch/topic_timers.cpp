@@ -3,6 +3,10 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/ended/ended_streams.hpp"
+#include "overlay/past/numbered_reader.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 namespace boato {
 

@@ -6,6 +6,7 @@
 #include "overlay/core/ended/list_writer.hpp"
 #include "overlay/core/ended/stream_loader.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
+#include "overlay/past/reading.hpp"
 
 namespace boato {
 

@@ -5,6 +5,7 @@
 #include "overlay/core/streams/stream_retirer.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/past/read_window.hpp"
+#include "overlay/past/reading.hpp"
 #include "overlay/past/spans.hpp"
 
 namespace boato {

@@ -2,6 +2,7 @@
 #include "overlay/core/fleet/copy_cleaner.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/past/reading.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -2,6 +2,7 @@
 #include "overlay/core/fleet/fleet.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 
 #include <algorithm>
 

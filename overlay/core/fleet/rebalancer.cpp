@@ -2,6 +2,7 @@
 #include "overlay/core/fleet/rebalancer.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -2,6 +2,9 @@
 #include "overlay/core/inspect/inspector.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/roster/local_member.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 

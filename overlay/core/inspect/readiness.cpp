@@ -4,6 +4,8 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/base/topic_table.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>

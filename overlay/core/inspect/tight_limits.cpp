@@ -3,6 +3,9 @@
 
 #include "overlay/core/base/topic_table.hpp"
 #include "overlay/core/replicas/voter_releases.hpp"
+#include "overlay/past/numbered_reader.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 namespace boato {
 namespace {

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/base/topic_table.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 namespace boato {
 

@@ -2,6 +2,7 @@
 #include "overlay/core/leaves/record_feed.hpp"
 
 #include "overlay/base/system_topics.hpp"
+#include "overlay/base/text.hpp"
 
 #include <algorithm>
 

@@ -5,6 +5,7 @@
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_frames.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
 

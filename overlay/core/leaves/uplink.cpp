@@ -4,6 +4,7 @@
 #include "overlay/base/system_topics.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/membership/spare_contact.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 namespace boato {
 namespace {

@@ -2,6 +2,7 @@
 #include "overlay/core/links/direct_messages.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/base/topic_table.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/wire/records.hpp"
 

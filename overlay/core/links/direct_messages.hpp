@@ -3,14 +3,17 @@
 // ends or overflows, and the service must notice that.
 #pragma once
 
-#include "overlay/core/base/topic_table.hpp"
 #include "overlay/core/links/direct_message.hpp"
+#include "overlay/effects/link_table.hpp"
 
 #include <map>
 #include <utility>
 #include <vector>
 
 namespace boato {
+
+class PeerContext;
+class TopicTable;
 
 class DirectMessages {
  public:

@@ -3,6 +3,10 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/links/relay_driver.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/wire/site.hpp"
 
 #include <algorithm>

@@ -6,6 +6,7 @@
 #include "overlay/core/links/stragglers.hpp"
 #include "overlay/core/links/topic_link_uses.hpp"
 #include "overlay/core/topics/roster_driver.hpp"
+#include "overlay/membership/link_budget.hpp"
 
 #include <optional>
 #include <vector>

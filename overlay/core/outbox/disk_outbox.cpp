@@ -3,6 +3,8 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
 #include <array>

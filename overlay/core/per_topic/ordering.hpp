@@ -10,7 +10,7 @@
 #include "overlay/core/per_topic/generation_report.hpp"
 #include "overlay/core/per_topic/log_rebuilder.hpp"
 #include "overlay/core/per_topic/number_polls.hpp"
-#include "overlay/sequencer/order_voter.hpp"
+#include "overlay/core/per_topic/owned.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -18,11 +18,15 @@
 
 namespace boato {
 
+class OrderVoter;
 class TopicState;
 
 class Ordering {
  public:
-  explicit Ordering(TopicState& order_channel) : channel_{order_channel} {}
+  explicit Ordering(TopicState& order_channel);
+  ~Ordering();
+  Ordering(const Ordering&) = delete;
+  Ordering& operator=(const Ordering&) = delete;
 
   [[nodiscard]] TopicState& channel() { return channel_; }
   [[nodiscard]] const TopicState& channel() const { return channel_; }
@@ -35,10 +39,7 @@ class Ordering {
   OrderVoter& start_voter(Args&&... args) {
     return voter_.emplace(std::forward<Args>(args)...);
   }
-  void stop_voter() {
-    voter_.reset();
-    rebuilder.reset();
-  }
+  void stop_voter();
 
   // The voter runs once at the end of a loop iteration. False: it is already queued.
   bool queue_voter() { return !std::exchange(voter_queued_, true); }
@@ -55,10 +56,7 @@ class Ordering {
   [[nodiscard]] const LogFloor& reported_floor() const { return reported_floor_; }
   void raise_floor(const LogFloor& floor) { reported_floor_ = std::max(reported_floor_, floor); }
 
-  [[nodiscard]] Time next_deadline() const {
-    return std::min({voter_ ? voter_->next_deadline() : never, position_deadline_, scan.next_deadline(),
-                     report.next_deadline(), poll.due});
-  }
+  [[nodiscard]] Time next_deadline() const;
 
   AnnouncedRuns announced;
   EarlyRuns early;
@@ -72,7 +70,7 @@ class Ordering {
 
  private:
   TopicState& channel_;
-  std::optional<OrderVoter> voter_;
+  Owned<OrderVoter> voter_;
   Time position_deadline_ = never;
   LogFloor reported_floor_;
   bool voter_queued_ = false;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/per_topic/topic_readers.hpp"
 
+#include "overlay/past/numbered_reader.hpp"
+#include "overlay/past/reading.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -12,6 +15,10 @@ constexpr auto id_of_reading = [](const Owned<Reading>& reading) { return readin
 constexpr auto id_of_numbered = [](const Owned<NumberedReader>& reader) { return reader->id(); };
 
 }  // namespace
+
+TopicReaders::TopicReaders() = default;
+
+TopicReaders::~TopicReaders() = default;
 
 Reading* TopicReaders::find(ReaderId id) { return const_cast<Reading*>(std::as_const(*this).find(id)); }
 
@@ -32,8 +39,7 @@ Reading& TopicReaders::add(Time now, PastReader reader) {
   return reading;
 }
 
-NumberedReader& TopicReaders::add_numbered(const NumberedReader::Context& context, ReaderId id,
-                                           std::uint64_t from) {
+NumberedReader& TopicReaders::add_numbered(const NumberedContext& context, ReaderId id, std::uint64_t from) {
   return numbered_.emplace(std::ranges::upper_bound(numbered_, id, {}, id_of_numbered))
       ->emplace(context, id, from);
 }
@@ -50,6 +56,11 @@ void TopicReaders::remove_closed(Time now) {
   std::erase_if(plain_, [&](const auto& reading) {
     return reading->closing() && (reading->close_by <= now || !reading->cursor || reading->cursor->clean());
   });
+}
+
+void TopicReaders::remove_all() {
+  plain_.clear();
+  numbered_.clear();
 }
 
 void TopicReaders::on_link_up(Time now) {

@@ -4,16 +4,26 @@
 #pragma once
 
 #include "overlay/core/per_topic/owned.hpp"
-#include "overlay/past/numbered_reader.hpp"
-#include "overlay/past/reading.hpp"
+#include "overlay/effects/link_table.hpp"
+#include "overlay/effects/past.hpp"
 
 #include <span>
 #include <vector>
 
 namespace boato {
 
+class NumberedReader;
+class PastReader;
+struct NumberedContext;
+struct Reading;
+
 class TopicReaders {
  public:
+  TopicReaders();
+  ~TopicReaders();
+  TopicReaders(const TopicReaders&) = delete;
+  TopicReaders& operator=(const TopicReaders&) = delete;
+
   // These readers read stream by stream. In a topic with voters they only hold the start and the cursor.
   [[nodiscard]] std::span<Owned<Reading>> plain() { return plain_; }
   [[nodiscard]] std::span<const Owned<Reading>> plain() const { return plain_; }
@@ -27,15 +37,12 @@ class TopicReaders {
   [[nodiscard]] NumberedReader* find_numbered(ReaderId id);
 
   Reading& add(Time now, PastReader reader);
-  NumberedReader& add_numbered(const NumberedReader::Context& context, ReaderId id, std::uint64_t from);
+  NumberedReader& add_numbered(const NumberedContext& context, ReaderId id, std::uint64_t from);
   void remove(ReaderId id);
   void remove_numbered(ReaderId id);
   // Removes the closed readers whose cursor is saved, or whose time for saving it is over.
   void remove_closed(Time now);
-  void remove_all() {
-    plain_.clear();
-    numbered_.clear();
-  }
+  void remove_all();
 
   void on_link_up(Time now);
   void on_link_down(Time now, const LinkInfo& link);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/replicas/duty_leader.hpp"
 
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>

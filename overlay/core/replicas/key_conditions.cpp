@@ -4,6 +4,7 @@
 #include <boato/compaction.hpp>
 
 #include "overlay/core/replicas/voter_releases.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/target.hpp"
 

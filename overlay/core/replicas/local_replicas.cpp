@@ -5,6 +5,8 @@
 #include "overlay/core/replicas/duty_leader.hpp"
 #include "overlay/core/replicas/replica_storage.hpp"
 #include "overlay/core/replicas/topic_sealing.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 namespace boato {
 

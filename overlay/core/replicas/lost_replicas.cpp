@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/membership/amendments.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 

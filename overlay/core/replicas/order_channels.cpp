@@ -6,6 +6,9 @@
 #include "overlay/core/replicas/key_conditions.hpp"
 #include "overlay/core/replicas/stored_announcements.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 #include <array>

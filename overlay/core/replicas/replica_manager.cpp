@@ -12,6 +12,8 @@
 #include "overlay/membership/log_start.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/past/memory_reads.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/stream/have_codec.hpp"
 
 #include <algorithm>

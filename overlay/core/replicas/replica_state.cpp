@@ -2,6 +2,8 @@
 #include "overlay/core/replicas/replica_state.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <array>
 

@@ -6,6 +6,8 @@
 #include "overlay/core/replicas/voter_releases.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 

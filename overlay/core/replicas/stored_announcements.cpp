@@ -4,6 +4,7 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/membership/topic_record.hpp"
 #include "overlay/order/numbered_run.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 #include <set>

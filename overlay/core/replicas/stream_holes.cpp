@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/replicas/stream_holes.hpp"
 
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 #include "overlay/wire/batch.hpp"

@@ -2,6 +2,7 @@
 #include "overlay/core/streams/shared_topics.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
 

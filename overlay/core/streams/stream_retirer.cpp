@@ -3,6 +3,8 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
+#include "overlay/past/reading.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/records.hpp"
 

@@ -2,6 +2,7 @@
 #include "overlay/core/topics/idle_streams.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/order/merged_runs.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 #include "overlay/stream/have_codec.hpp"
 
 #include <array>

@@ -5,6 +5,7 @@
 #include "overlay/interest/area.hpp"
 #include "overlay/interest/values.hpp"
 #include "overlay/multicast/selective/picking.hpp"
+#include "overlay/roster/roster_machine.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/preview.hpp"
 

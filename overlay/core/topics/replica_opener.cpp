@@ -3,6 +3,8 @@
 
 #include "overlay/base/text.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 #include <array>

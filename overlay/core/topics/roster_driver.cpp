@@ -9,6 +9,7 @@
 #include "overlay/interest/summary_reference.hpp"
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/roster/member_dial.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
 #include <string>

@@ -6,6 +6,7 @@
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/interest/predicate.hpp"
+#include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 #include "overlay/multicast/leaves/leaf_feeder.hpp"
 
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
 #include "overlay/wire/leaf_messages.hpp"
 

@@ -6,7 +6,7 @@
 // itself.
 #pragma once
 
-#include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/multicast/base/context.hpp"
 #include "overlay/multicast/selective/content_router.hpp"
 #include "overlay/multicast/start/start_server.hpp"
 #include "overlay/multicast/tree/cast_ledger.hpp"
@@ -16,6 +16,8 @@
 #include <vector>
 
 namespace boato {
+
+class LossJudge;
 
 class LeafFeeder {
  public:

@@ -2,6 +2,7 @@
 #include "overlay/multicast/receive/loss_detector.hpp"
 
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 
 #include <vector>

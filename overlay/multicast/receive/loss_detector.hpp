@@ -3,8 +3,8 @@
 // missing events, and HAVE_NOT and EXPIRED are the negative answers to a PULL. The Puller sends the requests.
 #pragma once
 
+#include "overlay/multicast/base/context.hpp"
 #include "overlay/multicast/base/participation.hpp"
-#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/repair/puller.hpp"
 #include "overlay/multicast/selective/voucher.hpp"
@@ -17,6 +17,8 @@
 #include <span>
 
 namespace boato {
+
+class LossJudge;
 
 class LossDetector {
  public:

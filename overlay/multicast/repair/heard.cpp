@@ -4,6 +4,7 @@
 // makes a stream wait longer, which gives the others their turn; time in which nobody answers does not count.
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/puller.hpp"
 #include "overlay/stream/have_codec.hpp"
 #include "overlay/wire/batch.hpp"

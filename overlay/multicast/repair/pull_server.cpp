@@ -3,6 +3,7 @@
 
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/base/mutants.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/roster/roster_frames.hpp"
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/placeholder.hpp"

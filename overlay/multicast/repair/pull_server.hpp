@@ -6,7 +6,6 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/multicast/base/batch_signatures.hpp"
 #include "overlay/multicast/base/context.hpp"
-#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/tree/cast_ledger.hpp"
 #include "overlay/wire/event_messages.hpp"
 
@@ -14,6 +13,8 @@
 #include <span>
 
 namespace boato {
+
+class LossJudge;
 
 class PullServer {
  public:

@@ -3,6 +3,7 @@
 
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/stream/have_codec.hpp"

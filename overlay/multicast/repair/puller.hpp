@@ -9,7 +9,6 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/multicast/base/bulk.hpp"
 #include "overlay/multicast/base/context.hpp"
-#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/repair/unconfirmed_losses.hpp"
 #include "overlay/multicast/tree/warm_links.hpp"
@@ -22,6 +21,8 @@
 #include <vector>
 
 namespace boato {
+
+class LossJudge;
 
 class Puller {
  public:

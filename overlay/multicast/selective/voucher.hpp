@@ -14,7 +14,6 @@
 
 #include "overlay/base/rng.hpp"
 #include "overlay/multicast/base/context.hpp"
-#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/mesh.hpp"
 #include "overlay/multicast/selective/courier.hpp"
 #include "overlay/multicast/selective/filtered_causes.hpp"
@@ -25,6 +24,8 @@
 #include <vector>
 
 namespace boato {
+
+class LossJudge;
 
 class Voucher {
  public:
