@@ -204,7 +204,7 @@ void check_member(const Overlay& overlay, const PeerId& id, const report::Topic&
 
 void add_incident(const Overlay& overlay, const report::Incident& incident, std::vector<Problem>& out) {
   Problem problem = fork_of(topic_subject(overlay, incident.topic));
-  problem.cause = "Replicas gave the same numbers to different events. The majority's log has won.";
+  problem.cause = "Replicas gave the same numbers to different events. The later log has won.";
   if (!incident.is_fork) {
     problem.kind = "name_conflict";
     problem.title = "Name declared twice";
