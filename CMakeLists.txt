@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # Options, common targets, install. Each top folder lists its own sources by hand in its own CMakeLists.txt.
 cmake_minimum_required(VERSION 3.25)
-project(boato VERSION 0.4.0 DESCRIPTION "Decentralised publish/subscribe overlay" LANGUAGES CXX)
+project(boato VERSION 0.5.0 DESCRIPTION "Decentralised publish/subscribe overlay" LANGUAGES CXX)
 
 option(BOATO_BUILD_NODE "The boato program; boato::host is also built without it, if its libraries are found" ${PROJECT_IS_TOP_LEVEL})
 option(BOATO_BUILD_C "The shared library with the C API (boato::c)" ${BOATO_BUILD_NODE})

@@ -66,7 +66,7 @@ spec:
                   matchLabels: {app: boato}
       containers:
         - name: boato
-          image: boato:0.4.0
+          image: boato:0.5.0
           env:
             - name: BOATO_NODE_NAME
               valueFrom:
