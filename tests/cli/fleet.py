@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The node register, storage roles, and creation and removal by a majority, on real processes."""
 import shutil
-import signal
 
 from fleet_lab import NO_QUORUM, ORDERED, WAIT, FleetTest, await_admission, register, replicas
 from harness import as_lines, kill_all, main, until
@@ -244,25 +243,7 @@ class Stops(FleetTest):
 
     def test_readers_learn_of_a_fork_that_no_node_could_prevent(self):
         a, b, c = nodes = self.lab.cluster()
-        a.run("topic", "create", "ledger", *ORDERED).ok()
-        self.send(a, "ledger", ["first"])
-        until(lambda: c.history("ledger"), "c has the event")
-        c.stop()
-        # A snapshot of a running node has the run that the others know, so it looks like a folder after a crash.
-        b.send(signal.SIGSTOP)
-        shutil.copytree(self.lab.path("b"), self.lab.path("backup"), ignore=shutil.ignore_patterns("*.reserve"))
-        b.send(signal.SIGCONT)
-        # The sync of the second event also stores the commit of the first one.
-        self.send(a, "ledger", ["lost-1"])
-        self.send(a, "ledger", ["lost-2"])
-        until(lambda: len(a.history("ledger")) == 3, "a has the numbers")
-        kill_all([a, b])
-        shutil.rmtree(self.lab.path("b"))
-        shutil.move(self.lab.path("backup"), self.lab.path("b"))
-        b.join = c
-        c.start(wait=False)
-        b.start()
-        self.send(b, "ledger", ["second"])
+        self.fork_ledger(a, b, c)
         a.start()
         until(lambda: any("order.forked" in node.err() for node in nodes), "the warning")
         self.send(a, "ledger", ["last"])

@@ -15,7 +15,7 @@ import time
 from browser import Browser
 from fleet_lab import ORDERED, FleetTest, await_admission, register
 from full_disk import main_with_own_mounts
-from harness import BOATO, as_lines, kill_all, until
+from harness import BOATO, as_lines, until
 
 CHECK_FAILED = 7  # the exit code
 
@@ -252,22 +252,7 @@ class Topics(HealthTest):
 
     def test_a_fork_stays_until_it_is_resolved(self):
         a, b, c = self.start()
-        a.run("topic", "create", "ledger", *ORDERED).ok()
-        self.send(a, "ledger", ["first"])
-        until(lambda: c.history("ledger"), "c has the event")
-        c.stop()
-        b.send(signal.SIGSTOP)
-        shutil.copytree(self.lab.path("b"), self.lab.path("backup"), ignore=shutil.ignore_patterns("*.reserve"))
-        b.send(signal.SIGCONT)
-        self.send(a, "ledger", ["lost-1", "lost-2"])
-        until(lambda: len(a.history("ledger")) == 3, "a has stored the numbers")
-        kill_all([a, b, self.watcher])
-        shutil.rmtree(self.lab.path("b"))
-        shutil.move(self.lab.path("backup"), self.lab.path("b"))
-        b.join = c
-        c.start(wait=False)
-        b.start()
-        self.send(b, "ledger", ["second"])
+        self.fork_ledger(a, b, c, bystanders=[self.watcher])
         a.start()
         self.watcher.start()
         self.find("fork", "ledger")
