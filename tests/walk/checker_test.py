@@ -405,6 +405,54 @@ class Checking(unittest.TestCase):
         self.expect("node")
 
 
+class UndecidedCreations(unittest.TestCase):
+    """`nodes check` cannot see these creations, so the walk repeats them before it destroys data."""
+
+    def setUp(self):
+        self.record, self.time = Record(), 0
+
+    def change(self, contract, answer):
+        self.time += 2
+        self.record.changes.append(Change("t", None, View(), self.time - 1, self.time, answer, 1, contract))
+        return self.record.changes[-1]
+
+    def undecided(self):
+        return self.record.undecided(self.time + 0.5)
+
+    def test_a_failed_creation_counts_until_another_gets_an_answer(self):
+        for answer in ("done", "refused"):
+            self.setUp()
+            failed = self.change(DISK, "unknown")
+            self.assertEqual(self.undecided(), {"t": failed})
+            self.change(TOTAL_DISK, answer)
+            self.assertEqual(self.undecided(), {})
+
+    def test_a_creation_that_ends_during_the_check_counts(self):
+        creation = self.change(DISK, "done")
+        self.assertEqual(self.record.undecided(creation.began), {"t": creation})
+
+    def test_a_creation_in_memory_does_not_count(self):
+        self.change(TOTAL, "unknown")
+        self.assertEqual(self.undecided(), {})
+
+    def test_a_failed_repetition_counts_only_after_a_removal(self):
+        self.change(DISK, "done")
+        self.change(DISK, "unknown")
+        self.change(None, "done")
+        self.assertEqual(self.undecided(), {})
+        failed = self.change(DISK, "unknown")
+        self.assertEqual(self.undecided(), {"t": failed})
+
+    def test_a_group_on_a_disk_topic_counts_until_a_member_is_ready(self):
+        self.record.takes.append(Take(GROUP_TOPIC, 1, 2))
+        self.record.queue_changes.append(Change(GROUP_TOPIC, None, View(), 3, 4, "done", 1, DISK))
+        self.assertFalse(self.record.is_group_undecided(GROUP_TOPIC, 5))
+        self.record.takes.append(Take(GROUP_TOPIC, 6, 7))
+        self.assertTrue(self.record.is_group_undecided(GROUP_TOPIC, 8))
+        self.record.takes.append(Take(GROUP_TOPIC, 9, 10, ready=True))
+        self.assertFalse(self.record.is_group_undecided(GROUP_TOPIC, 11))
+
+
 def status(state):
     return {"t": "status", "topic": "t", "state": state}
 

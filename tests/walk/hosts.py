@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The actions of a walk that lose a host or its data.
 
-Before each of them the operator runs `boato nodes check`, as the manual says. If that fails, the data stays. No other
-precaution is taken, and no topic is ever recovered by hand.
+Before each of them the operator repeats any failed creation and runs `boato nodes check`, as the manual says.
+If that fails, the data stays. No other precaution is taken, and no topic is ever recovered by hand.
 """
 import contextlib
 import os
@@ -11,6 +11,9 @@ import signal
 import threading
 
 from cluster import Child
+from plan import GROUP_TOPIC, TOPICS
+
+CHECKS_MAX = 3  # another creation can begin during each check
 
 
 class Hosts:
@@ -18,9 +21,12 @@ class Hosts:
         self.walk, self.cluster = walk, walk.cluster
         self.one_at_a_time = threading.Lock()
 
+    def another(self, other_than):
+        return next((node for node in self.cluster.members() if node is not other_than and node.ready), None)
+
     def ask(self, other_than, *args):
         """Runs `boato nodes` at another node, and returns whether it succeeded."""
-        asked = next((node for node in self.cluster.members() if node is not other_than and node.ready), None)
+        asked = self.another(other_than)
         if not asked:
             return False
         child = Child(self.cluster, f"nodes-{asked.run.name}", ["nodes", *args], node=asked.run.name)
@@ -30,7 +36,31 @@ class Hosts:
         return code == 0
 
     def may_lose(self, node):
-        return node.await_ready(2) and (not node.machine.folder or self.ask(node, "check", node.run.peer))
+        return node.await_ready(2) and (not node.machine.folder or self.check(node))
+
+    def check(self, node):
+        """`nodes check` knows only the topics that exist. An undecided creation may have chosen the node too."""
+        record = self.cluster.record
+        for _ in range(CHECKS_MAX):
+            if other := self.another(node):
+                self.repeat_creations(other.machine.name)
+            began = self.cluster.now()
+            if not self.ask(node, "check", node.run.peer):
+                return False
+            if not record.undecided(began) and not record.is_group_undecided(GROUP_TOPIC, began):
+                return True
+        self.cluster.log(f"{node.machine.name} keeps its data, because a creation is undecided")
+        return False
+
+    def repeat_creations(self, at):
+        record = self.cluster.record
+        for name, creation in record.undecided(self.cluster.now()).items():
+            if name in TOPICS:
+                self.walk.create(at, name, creation.mark, creation.contract, creation.centralised, then=None)
+            else:
+                self.walk.queues.create(at, name)
+        if record.is_group_undecided(GROUP_TOPIC, self.cluster.now()):
+            self.walk.queues.take(at, GROUP_TOPIC)
 
     def is_gone(self, node):
         self.cluster.log(f"{node.machine.name} is gone for good")

@@ -68,6 +68,7 @@ class Change:
     mark: int = None
     contract: Contract = None
     replicas: tuple = ()
+    centralised: bool = False
 
 
 @dataclass
@@ -163,6 +164,28 @@ class Record:
         """When the first creation of a queue, or of the group's topic, returned with success."""
         return min((change.ended for change in self.queue_changes if change.topic == topic and change.answer == "done"),
                    default=NEVER)
+
+    def undecided(self, at):
+        """The creations on disk that had no known outcome at that time. Each name has only its newest one."""
+        changes = self.changes + self.queue_changes
+        creations = [change for change in changes if change.contract]
+        removals = [change for change in changes if not change.contract and change.answer != "refused"]
+        answered = [creation for creation in creations if creation.answer != "unknown" and creation.ended < at]
+
+        def settles(other, creation):
+            """A refusal also shows that the name exists."""
+            return other.topic == creation.topic and not any(
+                removal.topic == creation.topic and other.began < removal.ended and removal.began < creation.ended
+                for removal in removals)
+
+        return {creation.topic: creation for creation in creations if creation.contract.disk
+                and not any(other is creation or settles(other, creation) for other in answered)}
+
+    def is_group_undecided(self, topic, at):
+        """The first member of a group creates its queue, which is on disk if the topic is."""
+        members = [take for take in self.takes if take.topic == topic]
+        return (any(take.ended > self.created(topic) for take in members)
+                and not any(take.ready and take.ended < at for take in members))
 
     def may_have_group_in_memory(self, topic):
         """A group that is older than its disk topic stays in memory."""

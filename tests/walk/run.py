@@ -147,7 +147,7 @@ class Walk:
     def create(self, node, topic, mark, contract, centralised, then):
         args = ["create", topic, "--retain", retention(mark)] + (["--sequencer", "centralised"] if centralised else [])
         args += [word for field, value in vars(contract).items() for word in (f"--{field}", value)]
-        if self.change(node, topic, args, mark=mark, contract=contract) and then:
+        if self.change(node, topic, args, mark=mark, contract=contract, centralised=centralised) and then:
             self.publish(then, topic)
 
     def remove(self, node, topic):
