@@ -1,12 +1,30 @@
 # SPDX-License-Identifier: Apache-2.0
 """The commands of the upgrade tests. They use only options that release 0.1.0 has too."""
+import contextlib
+import json
 import os
+import sqlite3
+import tarfile
+import time
 
-from harness import PATIENCE, Node, until
+from harness import PATIENCE, LabTest, Node, until
 
 
 def fixture(release):
     return os.path.join(os.path.dirname(os.path.abspath(__file__)), f"release-{release}.tar.xz")
+
+
+class FixtureTest(LabTest):
+    """Its lab has the files of the fixture of `release`. With `clock`, a node runs a minute after they were made."""
+
+    def setUp(self):
+        super().setUp()
+        with tarfile.open(fixture(self.release)) as archive:
+            archive.extractall(self.lab.folder)
+        with open(self.lab.path("expected.json")) as file:
+            self.expected = json.load(file)
+        self.clock = self.expected["made"] + 60 - int(time.time())
+        self.lab.use_network_key()
 
 
 class Host(Node):
@@ -37,6 +55,13 @@ class Host(Node):
 
     def await_replicas(self, name, count=3):
         until(lambda: self.topic(name).get("reachable") == count, f"{self.name} reaches the replicas of {name}")
+
+
+def store_state(lab, name):
+    """Returns the format of a node's store, and the number of its listed streams."""
+    with contextlib.closing(sqlite3.connect(f"file:{lab.path(name)}/store/events.db?mode=ro", uri=True)) as store:
+        (version,), = store.execute("SELECT format FROM store")
+        return version, store.execute("SELECT count(*) FROM ended").fetchone()[0] if version >= 4 else 0
 
 
 def payloads(events):

@@ -4,12 +4,9 @@
 
 Events and cursors expire by age. The nodes therefore run with their clocks set to a minute after the fixture was made.
 """
-import json
-import tarfile
-import time
-
-from client import Host, fixture, payloads
-from harness import LabTest, main
+from client import FixtureTest, Host, payloads, store_state
+from harness import main, until
+from harness.devices import waiting_events
 
 KEPT = ("id", "number", "time_us", "key", "type", "attrs", "payload")
 
@@ -20,17 +17,8 @@ def kept(events):
     return [{field: event[field] for field in KEPT} for event in ordered]
 
 
-class Stored(LabTest):
+class Stored(FixtureTest):
     release = "0.1.0"
-
-    def setUp(self):
-        super().setUp()
-        with tarfile.open(fixture(self.release)) as archive:
-            archive.extractall(self.lab.folder)
-        with open(self.lab.path("expected.json")) as file:
-            self.expected = json.load(file)
-        self.clock = self.expected["made"] + 60 - int(time.time())
-        self.lab.use_network_key()
 
     def start(self):
         self.hosts = []
@@ -117,11 +105,67 @@ class StoredInFormat2(StoredBySecondRelease):
         host = Host(self.lab, "x", disk=True, clock=self.clock)
         for other in [Host(self.lab, name, join=host, disk=True, clock=self.clock) for name in "yz"]:
             other.await_peers(2)
+        self.need_restore(host)
+
+    def need_restore(self, host):
         host.call("restore", self.lab.path("backup"))
         for name, events in self.expected["events"].items():
             self.assertCountEqual(payloads(host.history(name)), payloads(events), name)
         self.assertEqual([event["number"] for event in host.read("ledger", "--durable", "billing")], list(range(6, 13)))
         self.assertEqual(payloads(host.call("queue", "peek", "jobs", "-C", "10")), self.expected["jobs"])
+
+
+class StoredInFormat4(StoredInFormat2):
+    """The topic `visits` has listed streams, and `settings` has an endorsed checkpoint."""
+    release = "0.4.0"
+
+    def need_settings(self, host):
+        values = {event["key"]: [event["number"], event["payload"]] for event in host.history("settings")}
+        self.assertEqual(values, self.expected["settings"], host.name)
+
+    def need_restore(self, host):
+        super().need_restore(host)
+        self.need_settings(host)
+        for name, events in self.expected["events"].items():
+            self.assertCountEqual([event["attrs"]["$origin"] for event in host.history(name)],
+                                  [event["id"] for event in events], name)
+
+    def test_a_new_replica_gets_the_listed_streams_and_the_checkpoint(self):
+        self.assertEqual(store_state(self.lab, "b"), (4, self.expected["listed"]))
+        self.start()
+        new = Host(self.lab, "d", join=self.hosts, disk=True, clock=self.clock)
+        new.await_peers(3)
+        for host in (self.hosts[2], new):
+            self.need_settings(host)
+        self.hosts[0].call("leave")
+        until(lambda: store_state(self.lab, "d")[1] >= self.expected["listed"], "the new replica has the list")
+        self.assertEqual(kept(new.history("visits")), kept(self.expected["events"]["visits"]))
+        self.need_settings(new)
+
+    def test_the_outbox_of_a_device_is_delivered_once_and_in_order(self):
+        waiting = self.expected["waiting"]
+        device = Host(self.lab, "device", "--leaf", join=self.lab.address(), disk=True, clock=self.clock)
+        self.assertEqual(device.id, self.expected["device"])
+        for name, events in waiting.items():
+            self.assertEqual(kept(device.call("outbox", "export", name)), kept(events), name)
+            device.pub(name, "upgraded", "--receipt", "accepted")
+        device.kill()
+        self.start()
+        device.join = self.hosts
+        device.start()
+        until(lambda: not waiting_events(device), "the outbox is empty")
+        for name, events in waiting.items():
+            history = self.hosts[1].history(name)
+            self.assertEqual(payloads(history), ["online", *payloads(events), "upgraded"], name)
+            self.assertEqual([(event["id"], event["time_us"], event["attrs"]) for event in history[1:-1]],
+                             [(event["id"], event["time_us"], event["attrs"]) for event in events], name)
+
+    def test_an_interrupted_restore_continues(self):
+        host = Host(self.lab, "restoring", disk=True, clock=self.clock)
+        self.need_exit(host.run("backup", "other"), 4, "unfinished")
+        self.need_restore(host)
+        self.assertEqual(kept(host.history("ledger")), kept(self.expected["restored"]), "it was complete before")
+        host.call("backup", "other")
 
 
 if __name__ == "__main__":
