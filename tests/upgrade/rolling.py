@@ -5,6 +5,7 @@
   BOATO_BIN=build/release/bin tests/upgrade/rolling.py OLD_BOATO
 
 Three replicas are upgraded one by one. One old and one new client node publish and subscribe all the time.
+Since release 0.4.0, an old and a new leaf do too.
 """
 import os
 import sys
@@ -12,6 +13,7 @@ import threading
 
 from client import Host, payloads
 from harness import BOATO, LabTest, main, until
+from harness.devices import waiting_events
 
 OLD = None
 CONTRACTS = {
@@ -55,6 +57,7 @@ class Rolling(LabTest):
         super().setUp()
         self.lab.use_network_key()
         self.from_first_release = "queue" not in self.lab.run("--help", program=OLD).text.split()
+        self.has_leaves = "--leaf" in self.lab.run("node", "--help", program=OLD).text
         first = Host(self.lab, "a", program=OLD, disk=True)
         self.replicas = [first] + [Host(self.lab, n, program=OLD, disk=True, join=first) for n in "bc"]
         for host in self.replicas:
@@ -63,6 +66,11 @@ class Rolling(LabTest):
     def client(self, name, program):
         host = Host(self.lab, name, program=program, join=self.replicas[2])
         host.await_peers(3)
+        return host
+
+    def leaf(self, name, program):
+        host = Host(self.lab, name, "--leaf", program=program, join=self.replicas, disk=True)
+        host.need(lambda: host.status().get("parent"), "a parent")
         return host
 
     def upgrade(self, host):
@@ -95,6 +103,8 @@ class Rolling(LabTest):
         for host in self.replicas + clients:
             for name, contract in contracts.items():
                 self.await_contract(host, name, contract)
+        if self.has_leaves:
+            clients += [self.leaf("old-leaf", OLD), self.leaf("new-leaf", BOATO)]
         topics = ["implicit", *CONTRACTS]
         subscribers = {topic: [host.sub(topic) for host in clients] for topic in topics}
         traffic = [Traffic(host, topics) for host in clients]
@@ -110,11 +120,53 @@ class Rolling(LabTest):
             self.assertEqual(source.failures, [])
         for topic in topics:
             with self.subTest(topic):
-                receipts = {**traffic[0].receipts[topic], **traffic[1].receipts[topic]}
+                receipts = dict(item for source in traffic for item in source.receipts[topic].items())
                 for subscriber in subscribers[topic]:
                     self.need_events(subscriber, receipts)
                 for host in self.replicas + clients if topic.endswith("disk") else []:
                     self.need_same(host.history(topic), receipts)
+
+    def test_outboxes_are_delivered_whichever_side_is_upgraded_first(self):
+        if not self.has_leaves:
+            self.skipTest("leaves need release 0.4.0")
+        topics = ("disk", "ordered-disk")
+        for topic in topics:
+            self.replicas[0].call("topic", "create", topic, *CONTRACTS[topic])
+        leaves = [self.leaf(name, OLD) for name in ("early", "late")]
+        sent = {(leaf, topic): [] for leaf in leaves for topic in topics}
+
+        def publish(stage, *options):
+            for (leaf, topic), events in sent.items():
+                for payload in (f"{stage} {number}" for number in range(3)):
+                    events.append((payload, leaf.pub(topic, payload, *options)["id"]))
+
+        def go_offline(stage):
+            for host in self.replicas:
+                self.assertEqual(host.stop(), 0, host.err())
+            for leaf in leaves:
+                leaf.need(lambda: leaf.status()["offline"], "it is offline")
+            publish(stage, "--receipt", "accepted")
+            for leaf in leaves:
+                self.assertEqual(set(waiting_events(leaf)), set(topics))
+
+        def go_online(program):
+            for host in self.replicas:
+                host.program = program
+                host.start()
+            for leaf in leaves:
+                leaf.need(lambda: not waiting_events(leaf), "an empty outbox")
+            for topic in topics:
+                history = self.replicas[1].history(topic)
+                for leaf in leaves:
+                    self.assertEqual([(e["payload"], e["id"]) for e in history if e["publisher"] == leaf.id],
+                                     sent[leaf, topic], f"{topic} from {leaf.name}")
+
+        publish("online")
+        go_offline("for old replicas")
+        self.upgrade(leaves[0])
+        go_online(OLD)
+        go_offline("for new replicas")
+        go_online(BOATO)
 
     def test_old_nodes_use_topics_that_a_new_node_created(self):
         new, old, _ = self.replicas
