@@ -10,6 +10,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <unistd.h>
+
 #include <condition_variable>
 #include <filesystem>
 #include <future>
@@ -22,7 +24,16 @@ namespace boato {
 
 inline constexpr Duration patience = std::chrono::seconds{60};
 
+// A loopback address of this process alone. Peers keep dialling the address of a neighbour that has ended. On
+// 127.0.0.1, a parallel test can get that port, and the overlays of the two tests then merge.
+inline std::string process_ip() {
+  const pid_t id = ::getpid();  // Linux uses at most 22 bits.
+  return "127." + std::to_string(128 + (id >> 16)) + '.' + std::to_string((id >> 8) & 255) + '.' +
+         std::to_string(id & 255);
+}
+
 inline Peer started(Options options = {}) {
+  if (options.listen == Options{}.listen) options.listen = {process_ip() + ":0"};
   auto peer = Peer::start(std::move(options));
   if (!peer) {
     ADD_FAILURE() << peer.error().detail;

@@ -159,9 +159,11 @@ TEST(Joining, FindsASeedThatStartsLater) {
 }
 
 TEST(Joining, ResolvesNames) {
-  Peer seed = started();
-  const std::string address = seed.addresses().front();
-  Peer a = started({.join = {"localhost" + address.substr(address.rfind(':'))}});
+  // All tests share 127.0.0.1, so the network name keeps their peers out.
+  const auto seed = Peer::start({.network = process_ip()});
+  ASSERT_TRUE(seed);
+  const std::string address = seed->addresses().front();
+  Peer a = started({.join = {"localhost" + address.substr(address.rfind(':'))}, .network = process_ip()});
 
   EXPECT_TRUE(a.ready(patience));
 }
@@ -256,7 +258,8 @@ TEST(Starting, BeyondTheLoopbackItNeedsANetworkKey) {
   const TempFolder folder;
 
   const auto open = Peer::start({.listen = {"0.0.0.0:0"}});
-  const auto said = Peer::start({.listen = {"0.0.0.0:0"}, .set = {{"network.open", "true"}}});
+  const auto said =
+      Peer::start({.listen = {"0.0.0.0:0"}, .network = process_ip(), .set = {{"network.open", "true"}}});
   const auto closed = Peer::start({.listen = {"0.0.0.0:0"}, .network_key_file = key_file(folder, "key", 1)});
 
   EXPECT_EQ(code(open), Errc::not_allowed);

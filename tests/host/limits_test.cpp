@@ -63,7 +63,7 @@ void connects_for_1ms(const Limited& with) {
   EXPECT_EQ(with.settings.connect_within, 1ms);
   // A listener whose queue is full does not answer.
   const FileHandle listener{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  SocketAddress bound = to_socket(*parse_endpoint("127.0.0.1:0")->address);
+  SocketAddress bound = to_socket(*parse_endpoint(process_ip() + ":0")->address);
   ASSERT_EQ(::bind(listener.get(), bound.get(), bound.size) + ::listen(listener.get(), 0) +
                 ::getsockname(listener.get(), bound.get(), &bound.size),
             0);

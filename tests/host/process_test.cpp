@@ -2,6 +2,7 @@
 // What a peer does to the process that embeds it.
 #include "tests/host/lab.hpp"
 
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -49,6 +50,16 @@ TEST(Process, APeerTakesNoClosedStandardDescriptor) {
   }
   ::dup2(saved, STDIN_FILENO);
   ::close(saved);
+}
+
+TEST(Process, ParallelTestsNeverListenOnTheSameAddress) {
+  const std::string own = process_ip();
+  EXPECT_THAT(started().addresses(), testing::ElementsAre(testing::StartsWith(own + ':')));
+  const pid_t child = ::fork();
+  if (child == 0) ::_exit(process_ip() == own ? 1 : 0);
+  int status = -1;
+  ::waitpid(child, &status, 0);
+  EXPECT_EQ(status, 0);
 }
 
 }  // namespace
