@@ -4,7 +4,7 @@
 import glob
 import os
 
-from harness import BUILD, SOURCE, LabTest, Process, main
+from harness import BIN, BUILD, SOURCE, LabTest, Process, main
 
 # These need arguments or other processes. All other examples start their own peers, and check their results.
 WITH_PARTNERS = ("chat", "consumer", "producer", "register", "tasks")
@@ -78,6 +78,19 @@ class SecondRelease(Programs):
 
 class ThirdRelease(SecondRelease):
     commit = "be82b82"
+
+
+class FourthRelease(SecondRelease):
+    commit = "e2ad34f3"
+
+    def test_a_script_of_commands(self):
+        self.extract(self.commit)
+        node = self.lab.node("a", disk=True)
+        output = self.call("tools/examples/six_uses", env={**node.env, "PATH": BIN + os.pathsep + os.environ["PATH"]})
+        self.assertEqual(output.splitlines(), [
+            "work queue: 1 2 3 4 5 6", "workflow: packed shoes", "fan-out to shop: sale on Monday",
+            "fan-out to warehouse: sale on Monday", "by topic: page not found", "by content: slow query",
+            "invocation: 144"])
 
 
 if __name__ == "__main__":
