@@ -3,6 +3,7 @@
 
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <algorithm>
 

@@ -4,6 +4,7 @@
 #include "node/host/inspect/health_metrics.hpp"
 #include "node/host/inspect/routing_metrics.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/directory.hpp"
 
 #include <functional>
 

@@ -2,6 +2,7 @@
 // Disk topics with the events of many publishers that have ended. PUBLISHERS sets their number.
 // The peers, stores and links are real. Each publisher is only a key, and its event arrives as a repair.
 #include "node/host/base/clock.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "tests/host/lab.hpp"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Prefix topics and the release of idle topics, through the public API.
+#include "overlay/membership/directory.hpp"
 #include "tests/host/lab.hpp"
 
 #include <gmock/gmock.h>

@@ -11,6 +11,7 @@
 #include "node/host/topics/topic_errors.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/contract.hpp"
 
 #include <algorithm>

@@ -3,6 +3,7 @@
 
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/topic_calls.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/contract.hpp"
 
 namespace boato {

@@ -7,6 +7,7 @@
 #include "node/host/keys/key_service.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/units.hpp"
+#include "overlay/membership/directory.hpp"
 
 namespace boato {
 namespace {

@@ -5,6 +5,7 @@
 #include "node/host/api/subscribing.hpp"
 #include "node/host/host.hpp"
 #include "node/util/units.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/contract.hpp"
 
 #include <algorithm>

@@ -7,6 +7,7 @@
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
+#include "overlay/membership/domains.hpp"
 
 #include <string>
 

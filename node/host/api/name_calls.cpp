@@ -8,6 +8,7 @@
 #include "node/host/api/topic_calls.hpp"
 #include "node/host/topics/known_partitions.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/domains.hpp"
 
 namespace boato {
 namespace {

@@ -16,6 +16,7 @@
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/attributes.hpp"
 
 #include <sodium.h>

@@ -15,6 +15,7 @@
 #include "node/util/units.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/wire/contract.hpp"
 
 namespace boato {

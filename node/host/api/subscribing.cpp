@@ -8,6 +8,7 @@
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/directory.hpp"
 
 #include <chrono>
 #include <thread>

@@ -16,6 +16,7 @@
 #include "node/util/units.hpp"
 #include "overlay/interest/summary_reference.hpp"
 #include "overlay/link/sodium.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/roster/roster.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/contract.hpp"

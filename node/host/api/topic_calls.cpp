@@ -9,6 +9,7 @@
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/wire/contract.hpp"
 
 namespace boato {

@@ -10,6 +10,7 @@
 #include "node/host/storage/topic_file.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/membership/domains.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/event_topic.hpp"
 #include "overlay/wire/target.hpp"

@@ -10,6 +10,7 @@
 #include "node/host/base/clock.hpp"
 #include "node/host/queues/binding.hpp"
 #include "node/util/restore_topic.hpp"
+#include "overlay/membership/domains.hpp"
 
 #include <algorithm>
 

@@ -5,6 +5,7 @@
 #include "node/host/net/interfaces.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
+#include "overlay/membership/directory.hpp"
 
 #include <sys/socket.h>
 #include <unistd.h>

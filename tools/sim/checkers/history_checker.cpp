@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/checkers/history_checker.hpp"
 
+#include "overlay/membership/directory.hpp"
 #include "overlay/wire/contract.hpp"
 
 #include <algorithm>

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/runner/disk_operator.hpp"
 
+#include "overlay/membership/directory.hpp"
+
 #include <algorithm>
 
 namespace boato::sim {
