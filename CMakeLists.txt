@@ -16,8 +16,10 @@ option(BOATO_OPENSSL "Seal and open records with OpenSSL's libcrypto if it is fo
 option(BOATO_QUICK_SANITIZE "Shorten the compile time of a sanitizer build (Clang and Ninja only)" OFF)
 option(BOATO_UNITY "Compile the sources of a folder as one translation unit" ON)
 option(BOATO_UNITY_LARGE "Join the units of several folders: a first build is faster, and a small change slower" OFF)
+option(BOATO_UNITY_SMALL "Divide the units: a first build is slower, and a small change faster" OFF)
 # A third of the compile time. BESIDE: not for the library, so that each of its sources proves that it includes what it needs.
 set(BOATO_PCH ${PROJECT_IS_TOP_LEVEL} CACHE STRING "Precompile the headers of others: ON, OFF or BESIDE")
+set(BOATO_UNOPTIMISED "" CACHE STRING "Folders that are compiled with -O0, which is faster: a list of node, tools and tests")
 set(BOATO_SANITIZE "" CACHE STRING "Comma-separated list for -fsanitize=, applied to every target")
 
 include(GNUInstallDirs)
@@ -49,6 +51,8 @@ endif()
 add_subdirectory(overlay)
 if(NOT BOATO_PCH STREQUAL "BESIDE")
   boato_precompile(boato)
+  boato_precompile_parts(boato overlay/effects/effects.hpp overlay/effects/link_table.hpp overlay/effects/self.hpp
+    overlay/wire/batch.hpp)
 endif()
 
 if(BOATO_HOST_POSSIBLE)
@@ -64,4 +68,5 @@ foreach(folder IN ITEMS tools tests)
   endif()
 endforeach()
 
+boato_divide_units()
 include(boato_install)

@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # One .cpp per line, sorted. Make the file first, then add its line. Headers are not listed.
 
-# The tests spend little time in this code, so optimising it takes longer than it saves.
-if(BOATO_QUICK_SANITIZE)
+if("node" IN_LIST BOATO_UNOPTIMISED)
   add_compile_options(-O0)
 endif()
 
@@ -346,6 +345,7 @@ if(store_sources)
     PRIVATE $<BUILD_INTERFACE:boato_warnings> PkgConfig::sqlite PkgConfig::zstd)
   boato_unity(boato_store)
   boato_unit(boato_store rescue store/rescue.cpp)
+  boato_precompile_parts(boato_store node/store/rows.hpp)
 endif()
 
 if(host_sources)
@@ -367,7 +367,8 @@ if(host_sources)
   boato_unit(boato_host io host/config host/delivery host/net host/storage)
   boato_unit(boato_host node_host host/access host/inspect host/publish host/requests)
   boato_join_units(boato_host api frames node_host node_host_queues node_host_topics)
-  boato_precompile(boato_host)
+  boato_precompile(boato_host <condition_variable> <mutex> <thread>)
+  boato_precompile_parts(boato_host include/boato/peer.hpp overlay/effects/effects.hpp overlay/effects/self.hpp)
 endif()
 
 if(BOATO_BUILD_C OR BOATO_BUILD_NODE)
@@ -380,6 +381,7 @@ if(BOATO_BUILD_C OR BOATO_BUILD_NODE)
   boato_unity(boato_control)
   # Every unit instantiates the JSON library again.
   boato_unit(boato_control node_server format health util)
+  boato_precompile_parts(boato_control <nlohmann/json.hpp> include/boato/peer.hpp)
 endif()
 
 if(BOATO_BUILD_C)
@@ -446,7 +448,8 @@ elseif(TARGET boato_program_needs)
   boato_unit(boato_node node_cli config format util main.cpp commands/trace_command.cpp commands/sub_command.cpp
     commands/look_commands.cpp commands/access_command.cpp commands/top_command.cpp)
   boato_precompile(boato_node <nlohmann/json.hpp>)
-  if(BOATO_QUICK_SANITIZE)
+  boato_precompile_parts(boato_node include/boato/peer.hpp)
+  if("node" IN_LIST BOATO_UNOPTIMISED)
     # The linker keeps the first copy of an inline function.
     add_library(boato_json_instances OBJECT util/json_instances.cpp)
     target_include_directories(boato_json_instances PRIVATE ${PROJECT_SOURCE_DIR})

@@ -16,6 +16,7 @@ if(BOATO_BUILD_TESTS)
 
   boato_script_test(rules house house/refuses.py)
   boato_script_test(lint house house/lint_test.py)
+  boato_script_test(affected house house/affected_test.py)
   boato_script_test(judges house netns64/judge_test.py)
   boato_script_test(owed house readings/judge_test.py)
   boato_script_test(acknowledged house powercut/judge_test.py)
@@ -182,7 +183,7 @@ if(BOATO_BUILD_TESTS)
       endforeach()
     endif()
   endif()
-  boato_test(multicast SHORT
+  boato_test(multicast SHORT LAB tests/multicast/lab.hpp
     multicast/allocation_test.cpp
     multicast/behind_test.cpp
     multicast/bulk_test.cpp
@@ -199,7 +200,7 @@ if(BOATO_BUILD_TESTS)
     multicast/waiting_repairs_test.cpp
   )
 
-  boato_test(core SHORT
+  boato_test(core SHORT LAB tests/multicast/lab.hpp
     core/absence_test.cpp
     core/access_test.cpp
     core/amendments_test.cpp
@@ -223,7 +224,7 @@ if(BOATO_BUILD_TESTS)
     core/voter_payload_test.cpp
   )
 
-  boato_test(host SHORT
+  boato_test(host SHORT LAB tests/host/lab.hpp
     host/addresses_test.cpp
     host/completion_test.cpp
     host/control_frames_test.cpp
@@ -376,6 +377,9 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(outsiders cli cli/outsiders.py)
     boato_script_test(readme cli cli/readme.py)
     boato_script_test(upgrade cli upgrade/stored.py)
+    if(TARGET boato_mqtt AND TARGET boato_amqp)
+      boato_script_test(upgrade_gateways cli upgrade/stored_gateways.py)
+    endif()
     boato_script_test(seeds walk walk/run.py --seed 1 --seeds 3)
     boato_script_test(swarm32 cli swarm32/run.py --runs 2)
     boato_script_test(kills crash powercut/run.py --events 30000 --cuts 3 --lose)

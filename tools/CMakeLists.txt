@@ -1,8 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # One .cpp per line, sorted. Make the file first, then add its line. Headers are not listed. A list that is empty makes no target.
 
-# The tests spend little time in this code, so optimising it takes longer than it saves.
-if(BOATO_QUICK_SANITIZE)
+if("tools" IN_LIST BOATO_UNOPTIMISED)
   add_compile_options(-O0)
 endif()
 
@@ -184,8 +183,14 @@ if(sim_sources)
   boato_unit(boato_sim tools_sim_campaign sim/engine/full_transport.cpp)
   boato_join_units(boato_sim tools_sim_world tools_sim_checkers tools_sim_runner)
   boato_precompile(boato_sim)
+  boato_precompile_parts(boato_sim tools/sim/engine/transport.hpp)
   # The simulator computes much. Its tests need sanitizers in the core, but not in the simulator itself.
-  boato_quick_sanitize(boato_sim -O1 -fno-sanitize=all)
+  if("tools" IN_LIST BOATO_UNOPTIMISED)
+    target_compile_options(boato_sim PRIVATE -O1)
+  endif()
+  if(BOATO_QUICK_SANITIZE)
+    target_compile_options(boato_sim PRIVATE -fno-sanitize=all)
+  endif()
 endif()
 
 # boato_program(<target> <source>... [LINK <target>...]): a program that may use everything that is built.

@@ -21,6 +21,7 @@ target_link_libraries(boato_gateway
   PUBLIC boato_host PkgConfig::uv
   PRIVATE boato_warnings OpenSSL::SSL PkgConfig::gsasl PkgConfig::sodium PkgConfig::utf8proc)
 boato_unity(boato_gateway)
+boato_precompile_parts(boato_gateway include/boato/peer.hpp)
 
 add_library(boato_protocols STATIC protocols.cpp)
 target_link_libraries(boato_protocols PUBLIC boato_gateway PRIVATE boato_warnings)
@@ -32,6 +33,7 @@ function(boato_gateway protocol)
   add_library(boato_${protocol} STATIC ${arg_SOURCES})
   target_link_libraries(boato_${protocol} PUBLIC boato_gateway PRIVATE boato_warnings ${arg_LINK})
   boato_unity(boato_${protocol})
+  boato_precompile_parts(boato_${protocol} node/gateway/common/presence.hpp)
   string(TOUPPER ${protocol} name)
   target_link_libraries(boato_protocols PRIVATE boato_${protocol})
   target_compile_definitions(boato_protocols PRIVATE BOATO_${name})

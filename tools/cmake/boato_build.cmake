@@ -35,16 +35,30 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
 endif()
 
-# boato_precompile(<target> [<header>...]): what its sources take from the standard library, and these headers of others,
-# parsed once. Own headers never: a change would compile everything anew.
+# boato_precompile(<target> [<header>...]): parses the common standard headers and these headers once for the target.
+# A header of the project belongs here only if most sources of the target include it, because a change of it compiles
+# them all again.
 function(boato_precompile target)
   if(NOT BOATO_PCH OR NOT TARGET ${target})
     return()
   endif()
   target_precompile_headers(${target} PRIVATE
-    <algorithm> <array> <chrono> <functional> <map> <memory> <optional> <span> <string> <string_view> <tuple> <variant> <vector>
-    ${ARGN})
+    <algorithm> <array> <chrono> <deque> <functional> <map> <memory> <optional> <set> <span> <string> <string_view> <tuple>
+    <variant> <vector>)
+  foreach(header IN LISTS ARGN)
+    if(NOT header MATCHES "^<")
+      set(header ${PROJECT_SOURCE_DIR}/${header})
+    endif()
+    target_precompile_headers(${target} PRIVATE ${header})
+  endforeach()
   boato_cacheable_pch(${target})
+endfunction()
+
+# boato_precompile_parts(<target> [<header>...]): the same for a target that has many units only with BOATO_UNITY_SMALL.
+function(boato_precompile_parts target)
+  if(BOATO_UNITY_SMALL)
+    boato_precompile(${target} ${ARGN})
+  endif()
 endfunction()
 
 # boato_cacheable_pch(<target>): adds the flags that ccache needs for a target with a precompiled header.
@@ -73,13 +87,6 @@ if(BOATO_QUICK_SANITIZE)
     add_compile_options(-fsanitize-address-use-after-return=never)
   endif()
 endif()
-
-# boato_quick_sanitize(<target> <flag>...): adds the flags if BOATO_QUICK_SANITIZE is on.
-function(boato_quick_sanitize target)
-  if(BOATO_QUICK_SANITIZE)
-    target_compile_options(${target} PRIVATE ${ARGN})
-  endif()
-endfunction()
 
 if(BOATO_HARDEN)
   add_compile_options(-fstack-protector-strong -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2)

@@ -15,7 +15,7 @@ endfunction()
 if(BOATO_BUILD_TESTS)
   find_package(GTest REQUIRED)
   boato_add_test_pch(boato_test_pch)
-  if(BOATO_QUICK_SANITIZE)
+  if("tests" IN_LIST BOATO_UNOPTIMISED)
     boato_add_test_pch(boato_short_test_pch)
     target_compile_options(boato_short_test_pch PRIVATE -O0)
   endif()
@@ -24,11 +24,12 @@ endif()
 # All that tests one room: the tests that do not link the simulator.
 add_custom_target(unit-tests)
 
-# boato_test(<room> [SHORT] <source>... [LINK <target>...]): <build>/tests/boato_test_<room>, each TEST a test of its own with the
-# label <room>. Does nothing while a target it links is not built.
+# boato_test(<room> [SHORT] <source>... [LAB <header>] [LINK <target>...]): <build>/tests/boato_test_<room>, each TEST a
+# test of its own with the label <room>. Does nothing while a target it links is not built.
+# LAB names a large header that most of the sources include. A build with small units precompiles it.
 # SHORT marks tests that compute so little that optimising them takes longer than running them.
 function(boato_test room)
-  cmake_parse_arguments(PARSE_ARGV 1 arg SHORT "" LINK)
+  cmake_parse_arguments(PARSE_ARGV 1 arg SHORT LAB LINK)
   foreach(library IN LISTS arg_LINK)
     if(NOT TARGET ${library})
       message(STATUS "boato_test_${room}: skipped, ${library} is not built")
@@ -41,15 +42,19 @@ function(boato_test room)
   target_link_libraries(${target} PRIVATE
     ${arg_LINK} boato boato_warnings boato_msgpack PkgConfig::sodium GTest::gmock_main)
   set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
-  if(arg_SHORT AND BOATO_QUICK_SANITIZE)
+  set(shared_pch boato_test_pch)
+  if(arg_SHORT AND "tests" IN_LIST BOATO_UNOPTIMISED)
     target_compile_options(${target} PRIVATE -O0)
-    target_precompile_headers(${target} REUSE_FROM boato_short_test_pch)
+    set(shared_pch boato_short_test_pch)
     # The linker keeps the first copy of an inline function, and the library's copy is optimised.
     target_link_options(${target} PRIVATE $<TARGET_FILE:boato>)
-  else()
-    target_precompile_headers(${target} REUSE_FROM boato_test_pch)
   endif()
-  boato_cacheable_pch(${target})
+  if(arg_LAB AND BOATO_UNITY_SMALL)
+    boato_precompile(${target} <gmock/gmock.h> ${arg_LAB})
+  else()
+    target_precompile_headers(${target} REUSE_FROM ${shared_pch})
+    boato_cacheable_pch(${target})
+  endif()
   boato_unity(${target})
   # Tests use short file-local names, which would otherwise count as shadowed in the other files of their unit.
   set_target_properties(${target} PROPERTIES
@@ -63,7 +68,7 @@ endfunction()
 
 # boato_optimise(<source>...): these sources of SHORT tests compute much, so each is compiled alone and optimised.
 function(boato_optimise)
-  if(BOATO_QUICK_SANITIZE)
+  if("tests" IN_LIST BOATO_UNOPTIMISED)
     set_source_files_properties(${ARGN} PROPERTIES COMPILE_OPTIONS -O1 SKIP_PRECOMPILE_HEADERS ON)
   endif()
 endfunction()

@@ -52,30 +52,49 @@ configure() {
   [ -n "${configured[$1]:-}" ] || { group "configure $1" cmake --preset "$1" && configured[$1]=1; }
 }
 
-# static_checks: the checks that need no build. build/sanitize must be configured.
+# static_checks: the checks that need no build. build/test must be configured.
 static_checks() {
   group format tools/dev/format --check
   group layers tools/dev/layers.py --check
   group "flake8 and mypy" tools/dev/lint.py --only python
   group "eslint and tsc" tools/dev/web/lint
-  group "house rules" tools/dev/tidy.py
-  group clang-tidy tools/dev/lint.py --only cpp
+  group "house rules" tools/dev/tidy.py --build build/test
+  group clang-tidy tools/dev/lint.py --only cpp --build build/test
 }
 
-# beside FUNCTION: runs its groups in the background, on the processor time that the others leave. finish waits for it.
+# changed_checks FILE...: the same for these files. build/quick must be configured.
+changed_checks() {
+  local sources
+  mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.[ch]pp$')
+  [ ${#sources[@]} -eq 0 ] || group format tools/dev/format --check "${sources[@]}"
+  [ $# -eq 0 ] || group linters tools/dev/lint.py --build build/quick "$@"
+  [[ " $*" != *" node/page/"* ]] || group "eslint and tsc" tools/dev/web/lint
+  group layers tools/dev/layers.py --check
+  group "house rules" tools/dev/tidy.py --build build/quick
+}
+
+# beside FUNCTION [ARGUMENT...]: runs its groups in the background, on the processor time that the others leave.
+declare -A beside_pids
 beside() {
-  (renice 19 "$BASHPID" >/dev/null; failed=(); "$1"; [ ${#failed[@]} -eq 0 ]) >"$logs/beside.log" 2>&1 &
-  beside_pid=$! beside_name=$1
-  trap 'kill "$beside_pid" 2>/dev/null' EXIT
+  [ -z "${beside_pids[$1]:-}" ] || return 0
+  (renice 19 "$BASHPID" >/dev/null; failed=(); "$@"; [ ${#failed[@]} -eq 0 ]) >"$logs/beside-$1.log" 2>&1 &
+  beside_pids[$1]=$!
+  trap 'kill "${beside_pids[@]}" 2>/dev/null' EXIT
+}
+
+# await FUNCTION: waits for that background function, and prints the lines of its groups.
+await() {
+  local status=0
+  wait "${beside_pids[$1]}" || { status=1; failed+=("$1"); }
+  unset "beside_pids[$1]"
+  cat "$logs/beside-$1.log"
+  return $status
 }
 
 # The last line counts tests; a failed group without tests counts as one.
 finish() {
-  if [ -n "${beside_pid:-}" ]; then
-    wait "$beside_pid" || failed+=("$beside_name")
-    trap - EXIT
-    cat "$logs/beside.log"
-  fi
+  local name
+  for name in "${!beside_pids[@]}"; do await "$name"; done
   local count=${#failed[@]}
   if [ "$count" -gt 0 ]; then
     [ "$tests_failed" -gt 0 ] || tests_failed=$count

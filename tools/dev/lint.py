@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs flake8, mypy and clang-tidy on the files that tools/dev/lint-exempt.txt does not list.
 
-mypy skips tests/. clang-tidy needs a configured build folder: cmake --preset sanitize.
+mypy skips tests/. clang-tidy needs a configured build folder: cmake --preset test.
 The exit code is 0 without findings, 1 with findings, and 2 if the linters could not run.
 """
 import argparse
@@ -18,7 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from source_tree import ROOT, project_files
+from source_tree import ROOT, configured_build, project_files
 
 EXEMPT_LIST = "tools/dev/lint-exempt.txt"
 COMPILER = "clang++-16"
@@ -195,8 +195,8 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("files", nargs="*", metavar="FILE", help="lint only these files")
     parser.add_argument("--only", choices=("python", "cpp"), help="lint only one language")
     parser.add_argument("--all", action="store_true", help="run clang-tidy on exempt files too (slow)")
-    parser.add_argument("--build", type=Path, default=ROOT / "build/sanitize", metavar="DIR",
-                        help="the configured build folder (default: build/sanitize)")
+    parser.add_argument("--build", type=Path, default=configured_build(), metavar="DIR",
+                        help="the configured build folder (default: that of tools/check)")
     arguments = parser.parse_args()
     for path in arguments.files:
         if not Path(path).is_file() or relative(path).startswith("../"):
@@ -213,7 +213,7 @@ def main() -> int:
            if arguments.only != "python" and is_cpp(path) and (arguments.all or path not in exempt)]
     build = arguments.build.resolve()
     if cpp and not (build / "compile_commands.json").exists():
-        print(f"lint: {build} is not configured. Run: cmake --preset sanitize", file=sys.stderr)
+        print(f"lint: {build} is not configured. Run: cmake --preset test", file=sys.stderr)
         return 2
     try:
         findings = lint_python(python) + lint_cpp(cpp, build)

@@ -22,6 +22,12 @@ def project_files() -> list[str]:
     return sorted(found)
 
 
+def configured_build() -> Path:
+    """Returns the first build folder of `tools/check` that is configured, or else that of the preset test."""
+    folders = [ROOT / "build" / preset for preset in ("test", "quick", "sanitize")]
+    return next((folder for folder in folders if folder.is_dir()), folders[0])
+
+
 def is_ignored(folder: Path) -> bool:
     at_top = folder.parent == ROOT
     return folder.name == "__pycache__" or at_top and (

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """House rules that a machine can check.
 
-usage: tidy.py [--build DIR]   DIR is a configured build folder (default: build/sanitize)
+usage: tidy.py [--build DIR]   DIR is a configured build folder (default: that of tools/check)
 
 - Each header compiles alone.
 - Each .cpp is listed in the CMakeLists.txt of its top folder.
@@ -19,7 +19,7 @@ import sys
 from pathlib import Path
 
 from headers import check_headers
-from source_tree import project_files
+from source_tree import configured_build, project_files
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 TOPS = ("include", "overlay", "node", "tools", "tests")
@@ -131,12 +131,12 @@ def main(args):
     if "-h" in args or "--help" in args:
         print(__doc__)
         return 0
-    build = os.path.abspath(args[args.index("--build") + 1]) if "--build" in args else os.path.join(ROOT, "build/sanitize")
+    build = os.path.abspath(args[args.index("--build") + 1]) if "--build" in args else str(configured_build())
     if "--clang-tidy" in args:
         lint = os.path.join(ROOT, "tools/dev/lint.py")
         os.execv(lint, [lint, "--only", "cpp", *(arg for arg in args if arg != "--clang-tidy")])
     if not os.path.isdir(os.path.join(build, "generated")):
-        print(f"{build} is not configured: cmake --preset sanitize")
+        print(f"{build} is not configured: cmake --preset test")
         return 1
     files, errors = project_files(), []
     for path in files:
