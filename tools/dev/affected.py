@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Tells `tools/check quick` what has changed since its last green run, and which tests that can affect.
 
-A unit test is affected if its program has changed. The linker decides that: a program contains only the parts of the
-libraries that it uses. A script test is affected by its script, by the modules that it imports, and by the folders
+A unit test is affected if its program has changed. The linker decides that: with --gc-sections, a program contains
+only the units that it uses. A script test is affected by its script, by the modules that it imports, and by the folders
 that NEAREST_TESTS assigns to it.
 """
 import argparse
