@@ -74,10 +74,11 @@ changed_checks() {
 }
 
 # beside FUNCTION [ARGUMENT...]: runs its groups in the background, on the processor time that the others leave.
+# The variable niceness sets another priority.
 declare -A beside_pids
 beside() {
   [ -z "${beside_pids[$1]:-}" ] || return 0
-  (renice 19 "$BASHPID" >/dev/null; failed=(); "$@"; [ ${#failed[@]} -eq 0 ]) >"$logs/beside-$1.log" 2>&1 &
+  (renice "${niceness:-19}" "$BASHPID" >/dev/null; failed=(); "$@"; [ ${#failed[@]} -eq 0 ]) >"$logs/beside-$1.log" 2>&1 &
   beside_pids[$1]=$!
   trap 'kill "${beside_pids[@]}" 2>/dev/null' EXIT
 }
