@@ -49,7 +49,6 @@ OwnDescription::OwnDescription(Time now, const HostParts& parts) : attributes_{p
   self_.attributes = attributes_;
   self_.crypto = &crypto;
   self_.secret = &identity.secret;
-  self_.flags = wire::release_flags;
   self_.role = role_of(parts);
   self_.has_folder = !parts.catalog_path.empty();
   self_.release = version;

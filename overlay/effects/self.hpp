@@ -25,9 +25,9 @@ struct Self {
   PeerId id;
   Incarnation incarnation;      // boot epoch: rises from start to start
   wire::AddressList addresses;  // where we can be dialled; PeerCore::on_addresses reports a change
-  std::uint32_t flags = 0;      // wire::PeerFlags
-  std::string_view name;        // for people
-  Bytes attributes;             // encoded, as in wire::PeerRecord
+  std::uint32_t flags = wire::release_flags;  // wire::PeerFlags
+  std::string_view name;                      // for people
+  Bytes attributes;                           // encoded, as in wire::PeerRecord
   NetworkId network;
   const Crypto* crypto = nullptr;
   const SignSecret* secret = nullptr;

@@ -41,6 +41,7 @@ struct Lab {
     up.link = LinkId{next_link++};
     up.peer = to(peer).peer;
     up.dialed = true;
+    up.flags = wire::release_flags;
     if (told_address) up.addresses = wish.addresses;
     const LinkInfo info = links.add(up, now);
     dialer.on_link_up(now, info);

@@ -50,7 +50,7 @@ std::vector<std::byte> entry(const Node& of, const TopicId& topic, std::uint64_t
   wire::RosterEntry e;
   e.topic = topic;
   e.addresses = of.self.addresses;
-  e.flags = flags;
+  e.flags = of.self.flags | flags;
   e.interest = "true";
   std::array<std::byte, 512> body;
   const auto size = wire::encode_record(e, body);

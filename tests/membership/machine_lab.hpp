@@ -55,7 +55,7 @@ struct Lab {
     up.link = LinkId{next_link++};
     up.peer = peer(n);
     up.incarnation = Incarnation{1};
-    up.flags = flags;
+    up.flags = wire::release_flags | flags;
     up.addresses.push_back(address(n));
     const LinkInfo info = links.add(up, now);
     m->on_link_up(now, info, fx);

@@ -55,7 +55,7 @@ Node& World::add(std::vector<std::size_t> seeds, std::uint32_t flags) {
   node.self.crypto = &toy_crypto();
   node.self.crypto->sign_keypair(seed, node.self.id, node.secret);
   node.self.secret = &node.secret;
-  node.self.flags = flags;
+  node.self.flags |= flags;
   node.self.addresses.push_back(address(node.index));
   boot(node, std::move(seeds));
   return node;

@@ -21,6 +21,7 @@ struct Ledger {
 
   explicit Ledger(bool interleaves = false) {
     link.id = LinkId{1};
+    link.flags = wire::release_flags;
     link.rtt = milliseconds{10};
     ledger.on_link_up(link.id, interleaves);
   }
@@ -30,6 +31,7 @@ struct Ledger {
       LinkUp up;
       up.link = LinkId{i};
       up.peer = PeerId{{static_cast<std::uint8_t>(i)}};
+      up.flags = wire::release_flags;
       if (!links.find(up.link)) links.add(up, now);
       links.edit(up.link)->backlog = i == 1 ? here : elsewhere;
     }

@@ -187,6 +187,7 @@ struct Side {
   LinkInfo link = [] {
     LinkInfo l;
     l.id = LinkId{1};
+    l.flags = wire::release_flags;
     return l;
   }();
   Reconciler reconciler;

@@ -97,12 +97,12 @@ TEST_F(Inherits, NotWhatNoReplicaCanSupply) {
     }
     fx.clear();
   };
-  links.edit(LinkId{2})->flags = wire::release_flags;
+  links.edit(LinkId{3})->flags &= ~wire::flag_denials;
   for (int second = 0; second < 600; ++second) answer_reads(3);
   EXPECT_FALSE(heir->done()) << "3 may have the event";
   for (int second = 0; second < 600; ++second) answer_reads(0);
   EXPECT_FALSE(heir->done()) << "3 does not count its batches, so its queue may have dropped one";
-  links.edit(LinkId{3})->flags = wire::release_flags;
+  links.edit(LinkId{3})->flags |= wire::flag_denials;
   for (int second = 0; second < 600; ++second) answer_reads(0);
   EXPECT_TRUE(heir->done());
 }

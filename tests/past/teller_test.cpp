@@ -57,8 +57,8 @@ TEST_F(Telling, SendsOnlyNumbersOfWhatThePredicateDoesNotTake) {
 }
 
 TEST_F(Telling, ARequestForEventsIsReadWhileTheSearchForTheStartGoesOn) {
-  LinkInfo reader;
-  reader.id = LinkId{2};
+  link(2);
+  const LinkInfo reader = *links.find(LinkId{2});
   teller.on(reader, wire::PastAsk{tag, 5, static_cast<std::uint8_t>(PastKind::time), 1, {}}, kept, fx);
   const auto put_off_after_request = [&] {
     EXPECT_TRUE(teller.on(reader, wire::PastRead{tag, 5, 1, {}, {}}, kept, fx));
@@ -83,8 +83,8 @@ TEST_F(Telling, OnlyAValidBinaryKeyContinuesTheLastValues) {
 TEST_F(Telling, AHoleIsAbsentOnlyIfNobodyIsExpectedToFillIt) {
   PastTeller judging{{config, self, tag, topic, name, configuration, whole, lost,
                       [](const StreamKey& stream) { return stream.publisher == peer(8); }}};
-  LinkInfo reader;
-  reader.id = LinkId{2};
+  link(2);
+  const LinkInfo reader = *links.find(LinkId{2});
   const auto is_absent = [&](std::uint8_t publisher) {
     std::array<std::byte, 256> room;
     SpanWriter hole{room};

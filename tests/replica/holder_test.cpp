@@ -305,12 +305,7 @@ class CatchingUp : public Holding {
   CatchingUp() {
     std::ranges::copy(peer(9).raw, secret.begin() + 32);  // the toy signature depends only on this half
     start_catch_up(true);
-    link_source(2);
-  }
-
-  void link_source(std::uint8_t n) {
-    link(n);
-    links.edit(LinkId{n})->flags |= wire::flag_denials;
+    link(2);
   }
 
   // The events of the newest request. The next reply answers it.
@@ -376,7 +371,7 @@ TEST_F(CatchingUp, DamageIsFinalOnlyWhenEveryReplicaLacksTheEvents) {
   reply(wire::past_last);
   EXPECT_EQ(catch_up->progress().damaged, 2U);
   EXPECT_TRUE(holder->kept().any_stored(stream, {Seq{4}, Seq{5}})) << "it must not deny them";
-  link_source(3);
+  link(3);
   wait();
   EXPECT_EQ(requested(), only(4, 5));
   reply(wire::past_last);
@@ -402,7 +397,7 @@ TEST_F(CatchingUp, NeitherALateNorADamagedAnswerProvesThatASourceLacksEvents) {
 }
 
 TEST_F(CatchingUp, ASourceThatCountsNoBatchesMustMarkEventsAsAbsent) {
-  links.edit(LinkId{2})->flags = 0;
+  links.edit(LinkId{2})->flags &= ~wire::flag_denials;
   catch_up->want(now, stream, key, Seq{3});
   for (const bool is_marked : {false, true}) {
     wait();

@@ -31,6 +31,7 @@ struct ReplicaLab {
     LinkUp up;
     up.link = LinkId{n};
     up.peer = peer(n);
+    up.flags = wire::release_flags;
     links.add(up, now);
   }
   // A batch of `count` events of peer `of`, unsigned: who signs is not these machines' business.

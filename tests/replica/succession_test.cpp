@@ -91,6 +91,7 @@ class Council {
         up.link = LinkId{other + 1};
         up.peer = peer(other);
         up.incarnation = start_of(other);
+        up.flags = wire::release_flags;
         v->links.add(up, now_);
       }
     v->machine = std::make_unique<Succession>(
@@ -150,12 +151,14 @@ class Council {
     from.id = frame.to == frame.from ? LinkId{} : LinkId{frame.from + 1};
     from.peer = peer(frame.from);
     from.incarnation = frame.sender;
+    from.flags = wire::release_flags;
     wire::Nominate ask;
     if (frame.to >= voters) {  // a newcomer, which is ready at once
       if (!wire::decode(frame.bytes, ask)) return;
       LinkInfo back;
       back.id = LinkId{frame.to + 1};
       back.peer = peer(frame.to);
+      back.flags = wire::release_flags;
       take(frame.from, back, {ask.topic, ask.number, ask.step, ask.round, true, 0, {}});
       return;
     }

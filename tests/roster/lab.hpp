@@ -46,7 +46,7 @@ struct Signer {
                                              std::string_view interest = "", std::uint32_t flags = 0,
                                              std::uint64_t incarnation = 1, Bytes attributes = {}) const {
     std::array<std::byte, wire::statement_body_bytes_max> body;
-    const wire::RosterEntry words{topic, {}, flags, interest, attributes};
+    const wire::RosterEntry words{topic, {}, wire::release_flags | flags, interest, attributes};
     const auto size = wire::encode_record(words, body);
     return sign(wire::StatementType::roster_entry, {Incarnation{incarnation}, version},
                 Bytes{body}.first(*size));
@@ -214,6 +214,7 @@ struct Lab {
       connect(from, to);
       return;
     }
+    if (dials_hang) return;
     const PeerId who = to < peers.size() ? peers[to]->self.id : PeerId{};
     call(from, [&](RosterMachine& m, Effects& fx) { m.on_dial_failed(now, who, fx); });
   }
@@ -285,6 +286,7 @@ struct Lab {
   Time now{seconds{1}};
   Duration delay = milliseconds{1};
   std::function<bool(std::size_t to, wire::Kind)> drop;  // asked for each frame; true drops it
+  bool dials_hang = false;                               // A dial that would fail gets no answer.
   Duration compare_every = seconds{10};
   Time next_compare = now + compare_every;
   std::vector<std::unique_ptr<LabPeer>> peers;
@@ -302,6 +304,7 @@ struct Lab {
     up.link = LinkId{++links_};
     up.peer = peers[to]->self.id;
     up.incarnation = peers[to]->self.incarnation;
+    up.flags = peers[to]->self.flags;
     peers[from]->links.add(up, now);
   }
   void receive(const Frame& frame) {

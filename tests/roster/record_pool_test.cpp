@@ -35,7 +35,18 @@ TEST(RecordPool, ReadsWhatIsAskedSeldomOutOfTheStatement) {
   EXPECT_EQ(record->interest, Interest::nothing);
   EXPECT_TRUE(record->attributes().empty());
   EXPECT_EQ(record->flags, std::uint32_t{wire::flag_weak});
-  EXPECT_FALSE(pool.take(Time{}, Signer{2}.entry(topic_number(5), 1)).record->dialable);
+}
+
+TEST(RecordPool, AMemberWithoutAnAddressIsDialableUnlessItsReleaseLacksCircuits) {
+  RecordPool pool{toy_crypto(), NetworkId{}};
+  const wire::RosterEntry older{topic, {}, wire::release_flags & ~wire::flag_circuits, "", {}};
+  std::array<std::byte, 256> body{};
+  const auto size = wire::encode_record(older, body);
+  const auto statement =
+      Signer{2}.sign(wire::StatementType::roster_entry, {Incarnation{1}, 1}, Bytes{body}.first(*size));
+
+  EXPECT_TRUE(pool.take(Time{}, Signer{1}.entry(topic, 1)).record->dialable);
+  EXPECT_FALSE(pool.take(Time{}, statement).record->dialable);
 }
 
 TEST(RecordPool, OwnAndVerifiedEntriesAreNotVerifiedAgain) {

@@ -377,44 +377,73 @@ TEST(Suspicion, ANewLinkAnswersWhatWasOutweighed) {
   EXPECT_FALSE(lab[0].roster().suspected(lab[9].self.id));
 }
 
+// What happens when a member tries to dial the accused one.
+enum class DialOutcome {
+  fails,
+  hangs,
+  impossible,  // The accused has no address, and its release lacks circuits.
+};
+
 // Three members accused the last one while the first was away; it has learnt of it by comparing.
 struct Late : Whole {
-  Late() : Whole{10} {
+  explicit Late(DialOutcome outcome) : Whole{10} {
+    if (outcome == DialOutcome::impossible) {
+      peers[9]->self.flags &= ~wire::flag_circuits;
+      call(9, [&](RosterMachine& m, Effects& fx) { m.update_entry(now, {}, fx); });
+      pass(seconds{1});
+    }
     peers[9]->alive = false;
     for (std::size_t i = 0; i < 9; ++i) cut(i, 9);
     peers[0]->alive = false;
     for (std::size_t i : {1, 2, 3}) unreachable(i, 9);
     pass(seconds{1});
     peers[0]->alive = true;
-    for (int i = 0; i < 100 && !peers[0]->roster().suspected(peers[9]->self.id); ++i) pass(milliseconds{200});
+    dials_hang = outcome == DialOutcome::hangs;
+    const Roster& late = peers[0]->roster();
+    for (int i = 0; i < 100 && late.find(peers[9]->self.id) && !late.suspected(peers[9]->self.id); ++i)
+      pass(milliseconds{200});
   }
 };
 
-TEST(Suspicion, LearntByComparingItWaitsForAnAnswer) {
-  Late lab;
-  ASSERT_TRUE(lab[0].roster().suspected(lab[9].self.id));
-  lab.pass(seconds{14});
-  EXPECT_EQ(lab.who_miss(9), 8U);
-  lab.pass(seconds{5});
+TEST(Suspicion, LearntByComparingItIsConfirmedByADial) {
+  Late lab{DialOutcome::fails};
   EXPECT_EQ(lab.who_miss(9), 9U);
+}
+
+TEST(Suspicion, LearntByComparingItWaitsForAnAnswer) {
+  for (const DialOutcome dial : {DialOutcome::hangs, DialOutcome::impossible}) {
+    SCOPED_TRACE(static_cast<int>(dial));
+    Late lab{dial};
+    ASSERT_TRUE(lab[0].roster().suspected(lab[9].self.id));
+    lab.pass(seconds{14});
+    EXPECT_EQ(lab.who_miss(9), 8U);
+    lab.pass(seconds{5});
+    EXPECT_EQ(lab.who_miss(9), 9U);
+  }
 }
 
 TEST(Suspicion, WhoseHearsayHasBecomeAFactTellsANeighbourSoon) {
-  Late lab;
-  lab.next_compare = never;
-  lab.pass(seconds{10});
-  lab.forget_counts();
-  lab.pass(seconds{10});
-  EXPECT_EQ(lab.who_miss(9), 9U);
-  EXPECT_GE(lab.received(wire::Kind::roster_ranges), 1U);
+  for (const DialOutcome dial : {DialOutcome::hangs, DialOutcome::impossible}) {
+    SCOPED_TRACE(static_cast<int>(dial));
+    Late lab{dial};
+    lab.next_compare = never;
+    lab.pass(seconds{10});
+    lab.forget_counts();
+    lab.pass(seconds{10});
+    EXPECT_EQ(lab.who_miss(9), 9U);
+    EXPECT_GE(lab.received(wire::Kind::roster_ranges), 1U);
+  }
 }
 
 TEST(Suspicion, LearntByComparingItNeedsNoWaitIfTheOwnDialFailsToo) {
-  Late lab;
-  ASSERT_TRUE(lab[0].roster().suspected(lab[9].self.id));
-  lab.unreachable(0, 9);
-  lab.pass(milliseconds{400});
-  EXPECT_EQ(lab.who_miss(9), 9U);
+  for (const DialOutcome dial : {DialOutcome::hangs, DialOutcome::impossible}) {
+    SCOPED_TRACE(static_cast<int>(dial));
+    Late lab{dial};
+    ASSERT_TRUE(lab[0].roster().suspected(lab[9].self.id));
+    lab.unreachable(0, 9);
+    lab.pass(milliseconds{400});
+    EXPECT_EQ(lab.who_miss(9), 9U);
+  }
 }
 
 TEST(Suspicion, InASmallRosterAMissedDeathIsKnownWithinSeconds) {

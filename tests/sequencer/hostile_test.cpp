@@ -132,6 +132,7 @@ TEST(HostileVoter, EndsNoProcess) {
       LinkUp up;
       up.link = LinkId{i};
       up.peer = ids[i];
+      up.flags = wire::release_flags;
       links.add(up, Time{});
     }
     SequencerConfig config;

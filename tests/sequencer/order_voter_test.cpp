@@ -123,6 +123,7 @@ TEST(OrderVoter, AnOlderLogThatComesLateIsNoFork) {
     LinkUp up;
     up.link = LinkId{i + 1U};
     up.peer = ids[i];
+    up.flags = wire::release_flags;
     links.add(up, Time{});
   }
   OrderVoter voter{{}, wire::ReplicaSet{ids}, self, links, TopicTag{7}, Rng{1}};

@@ -69,6 +69,7 @@ void VoterWorld::link_up(std::size_t a, std::size_t b) {
     link.link = LinkId{static_cast<std::uint32_t>(links_)};
     link.peer = peer(to);
     link.incarnation = processes_[to]->self.incarnation;
+    link.flags = processes_[to]->self.flags;
     LinkInfo& info = processes_[at]->links.add(link, now_);
     if (link_delay) info.rtt = 2 * options_.delay + link_delay(a, b) + link_delay(b, a);
     turn(at, [&](OrderVoter& voter, Effects&) { voter.on_link_up(now_, info); });

@@ -101,7 +101,9 @@ Row roster_member(std::size_t count) {
       const Identities who{i + 1};
       std::array<std::byte, 512> body;
       const auto size = wire::encode_record(
-          wire::RosterEntry{topic, one_address(static_cast<std::uint16_t>(i)), 0, "true", {}}, body);
+          wire::RosterEntry{
+              topic, one_address(static_cast<std::uint16_t>(i)), wire::release_flags, "true", {}},
+          body);
       std::array<std::byte, wire::statement_bytes_max> room;
       const Bytes statement = wire::sign_statement(
           toy_crypto(), NetworkId{}, who.id, who.secret,
@@ -207,8 +209,8 @@ Row directory_record(std::size_t count) {
     const auto made = directory.declare(Time{}, topic_name(i), std::nullopt, {}, {}, fx);
     if (!made) std::abort();
     std::array<std::byte, 512> body;
-    const auto size =
-        wire::encode_record(wire::RosterEntry{(*made)->id, peer.self.addresses, 0, "true", {}}, body);
+    const auto size = wire::encode_record(
+        wire::RosterEntry{(*made)->id, peer.self.addresses, peer.self.flags, "true", {}}, body);
     std::array<std::byte, wire::statement_bytes_max> room;
     const Bytes contact = wire::sign_statement(
         toy_crypto(), NetworkId{}, peer.who.id, peer.who.secret,

@@ -12,7 +12,7 @@ namespace boato::sim {
 SimPeer::SimPeer(std::uint32_t index, const Scheduler& scheduler, const Crypto& crypto,
                  const NetworkId& network, bool listens)
     : process_{index, 0}, name_{"sim-" + std::to_string(index)}, clock_{scheduler} {
-  self_.flags = wire::release_flags | wire::flag_relay;
+  self_.flags |= wire::flag_relay;
   if (listens)
     self_.addresses.push_back(address_of(index));
   else
