@@ -32,7 +32,7 @@ CoreConfig with_authority() {
 class AccessLab : public Lab {
  public:
   explicit AccessLab(const CoreConfig& config = {}) : Lab{0, config} {
-    for (std::size_t i = 0; i < overlay_size; ++i) add(wire::flag_access);
+    for (std::size_t i = 0; i < overlay_size; ++i) add();
     pass(seconds{5});
   }
 
@@ -105,7 +105,7 @@ TEST(Access, ANewPeerFetchesMoreRulesThanOnePageHolds) {
   for (std::uint16_t i = 1; i <= 600; ++i)
     lab.rule(0, lab.signer(0), PeerId{{static_cast<std::uint8_t>(i), static_cast<std::uint8_t>(i >> 8)}},
              wire::AccessVerb::deny);
-  const std::size_t late = lab.add(wire::flag_access);
+  const std::size_t late = lab.add();
   lab.pass(seconds{2});
   EXPECT_EQ(lab.at(late).core->access().rules().size(), 600U);
 }

@@ -16,10 +16,10 @@ class CacheTrimming : public testing::Test {
     return config;
   }
 
-  void gather(std::uint32_t flags_of_last = wire::flag_routes) {
-    lab.add(wire::flag_routes);
-    lab.add(wire::flag_routes);
-    lab.add(flags_of_last);
+  void gather(Lacks last_lacks = {}) {
+    lab.add();
+    lab.add();
+    lab.add(last_lacks);
     lab.pass(seconds{5});
     tag = lab.all_subscribe(0);
   }
@@ -75,7 +75,7 @@ TEST_F(CacheTrimming, EventsStayForALocalSubscriptionThatLags) {
 }
 
 TEST_F(CacheTrimming, AMemberOfAnOlderReleaseGetsNoNewMessageAndStopsTheTrimming) {
-  gather(0);
+  gather(Lacks{wire::flag_routes});
   stream();
   EXPECT_EQ(lab.sent[wire::Kind::stable], 0U);
   EXPECT_GE(cached(0), all_bytes);
@@ -87,7 +87,7 @@ TEST_F(CacheTrimming, EventsStayForAContactThatTheRosterLacks) {
   lab.drop = [](const Lab::Packet&, wire::Kind kind) {
     return kind >= wire::Kind::roster_join && kind <= wire::Kind::roster_gather;
   };
-  const std::size_t newcomer = lab.add(wire::flag_routes);
+  const std::size_t newcomer = lab.add();
   lab.open(newcomer, Use::subscribe);
   ASSERT_TRUE(lab.gather(tag));
   lab.pass(seconds{15});

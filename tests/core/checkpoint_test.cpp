@@ -103,7 +103,7 @@ TEST_F(Checkpoints, AReplicaReadsItsOwnStoreAndSkipsTheStartOfTheChannel) {
 TEST_F(Checkpoints, AReaderRefusesAFrameWithOneForgedBatchAmongOthers) {
   start(3);
   put(0, 20);
-  lab.add(wire::flag_joins);
+  lab.add();
   lab.pass(seconds{5});
   bool has_forged = false;
   lab.change = [&](Lab::Packet& packet, wire::Kind) {
@@ -267,20 +267,36 @@ TEST_F(Checkpoints, ACheckpointDeletesOnlyTheEventsBelowIt) {
   EXPECT_EQ(kept(0), 1U);
 }
 
-TEST(LonePeer, AReaderDoesNotWaitForASeedThatWasDownAtTheStart) {
-  Lab lab{1};
-  lab.kill(0);
-  lab.add();
-  const TopicTag tag = lab.open(1, Use::publish, Contract{.order = Order::total, .replicas = 1});
+// The peer has never reached its seed, and is the only replica of the topic.
+void expect_read_without_delay(Lab& lab, std::size_t peer) {
+  const TopicTag tag = lab.open(peer, Use::publish, Contract{.order = Order::total, .replicas = 1});
   lab.pass(seconds{15});
-  lab.publish(1, tag, "one");
+  lab.publish(peer, tag, "one");
   lab.pass(seconds{1});
-  ASSERT_FALSE(lab.at(1).core->settled());
+  ASSERT_FALSE(lab.at(peer).core->settled());
 
-  ASSERT_TRUE(lab.at(1).core->open_reader(lab.now(), tag, {PastKind::events, 1}));
+  ASSERT_TRUE(lab.at(peer).core->open_reader(lab.now(), tag, {PastKind::events, 1}));
   lab.pass(milliseconds{500});
 
-  EXPECT_EQ(times(lab.at(1), "one"), 1U);
+  EXPECT_EQ(times(lab.at(peer), "one"), 1U);
+}
+
+TEST(LonePeer, AReaderDoesNotWaitForASeedThatWasDownAtTheStart) {
+  Lab lab{1};
+  lab.open(0, Use::publish, Contract{.order = Order::total, .replicas = 1});
+  lab.kill(lab.add());
+  lab.kill(0);
+  lab.restart(0, 1);
+
+  expect_read_without_delay(lab, 0);
+}
+
+// Only a peer without the node register creates a topic before it has joined.
+TEST(LonePeer, AReaderOfAnOlderReleaseDoesNotWaitForASeedThatWasDownAtTheStart) {
+  Lab lab{1};
+  lab.kill(0);
+
+  expect_read_without_delay(lab, lab.add(Lacks{wire::flag_register}));
 }
 
 TEST_F(Checkpoints, AReaderThatIsOvertakenGetsAGapAtOnce) {

@@ -27,10 +27,10 @@ class DiskGuests {
     };
     for (std::size_t node = 0; node < nodes; ++node) {
       open_store(node);
-      lab.add(wire::release_flags | wire::flag_storage, 0, NodeRole::storage);
+      lab.add(wire::flag_storage, 0, NodeRole::storage);
     }
-    lab.add(wire::release_flags);
-    lab.kill(lab.add(wire::release_flags));
+    lab.add();
+    lab.kill(lab.add());
     lab.pass(std::chrono::seconds{10});
     contract.durability = Durability::disk;
     contract.replicas = nodes;
@@ -76,7 +76,7 @@ class DiskGuests {
 
   // One process publishes one event, which takes a second. Equal keys give the same identity.
   bool run(std::uint32_t key) {
-    lab.start_guest(guest, key, wire::release_flags);
+    lab.start_guest(guest, key);
     PeerCore& core = *lab.at(guest).core;
     if (!until([&] { return core.directory().find(tag) != nullptr; })) return false;
     lab.open(guest, Use::publish);

@@ -11,8 +11,8 @@ class DutyLeader : public testing::Test {
  protected:
   using Peers = std::vector<std::size_t>;
 
-  void start(std::uint32_t flags) {
-    for (int i = 0; i < 3; ++i) lab.add(flags);
+  void start(lab::Lacks lacks = {}) {
+    for (int i = 0; i < 3; ++i) lab.add(lacks);
     lab.pass(std::chrono::seconds{5});
     for (std::size_t i = 0; i < 3; ++i) {
       tag = lab.open(i, Use::publish, Contract{.order = Order::total});
@@ -39,7 +39,7 @@ class DutyLeader : public testing::Test {
 };
 
 TEST_F(DutyLeader, ARestartedReplicaDoesNotTakeTheDutiesBack) {
-  start(wire::flag_endorses);
+  start();
   ASSERT_EQ(leaders().size(), 1U);
   const std::size_t first = leaders().front(), other = (first + 1) % 3;
   lab.kill(first);
@@ -55,7 +55,7 @@ TEST_F(DutyLeader, ARestartedReplicaDoesNotTakeTheDutiesBack) {
 }
 
 TEST_F(DutyLeader, TheDutiesDoNotMoveWithTheToken) {
-  start(wire::flag_endorses);
+  start();
   const Peers elected = leaders();
   const std::size_t other = (elected.at(0) + 1) % 3;
   for (int i = 0; i < 5; ++i) publish_at(other);
@@ -64,7 +64,7 @@ TEST_F(DutyLeader, TheDutiesDoNotMoveWithTheToken) {
 }
 
 TEST_F(DutyLeader, BesideOlderReplicasTheFirstReachableOneActs) {
-  start(0);
+  start(lab::Lacks{wire::flag_endorses});
   const std::size_t first = leaders().at(0), other = (first + 1) % 3;
   lab.kill(first);
   publish_at(other);

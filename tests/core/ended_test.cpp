@@ -95,7 +95,7 @@ TEST_P(EndedPublishers, AreDoneForACursorThatStartsNow) {
 }
 
 TEST_P(EndedPublishers, StayInMemoryForASubscriberOfAnEarlierRelease) {
-  const std::size_t earlier = lab.add(wire::release_flags & ~std::uint32_t{wire::flag_indexes});
+  const std::size_t earlier = lab.add(Lacks{wire::flag_indexes});
   lab.pass(seconds{5});
   lab.open(earlier, Use::subscribe);
   ASSERT_TRUE(lab.gather(guests.tag));
@@ -113,7 +113,7 @@ TEST_P(EndedPublishers, WaitForAReplicaThatLags) {
 }
 
 TEST_P(EndedPublishers, CanReturnWithoutDuplicates) {
-  const std::size_t sleeper = lab.add(wire::release_flags);
+  const std::size_t sleeper = lab.add();
   lab.pass(seconds{5});
   lab.open(sleeper, Use::publish);
   ASSERT_TRUE(lab.gather(guests.tag));
@@ -128,7 +128,7 @@ TEST_P(EndedPublishers, CanReturnWithoutDuplicates) {
   lab.pass(seconds{40});
   run(18);
   ASSERT_EQ(lab.at(0).core->kept_upto(guests.tag, {lab.at(sleeper).self.id, Incarnation{1}}), Seq{});
-  const std::size_t late = lab.add(wire::release_flags);
+  const std::size_t late = lab.add();
   lab.pass(seconds{5});
   lab.open(late, Use::subscribe);
   ASSERT_TRUE(lab.gather(guests.tag));
@@ -164,7 +164,7 @@ INSTANTIATE_TEST_SUITE_P(Orders, ExpiredPublishers, ::testing::Values(Order::fif
 TEST(ReplicaLag, ExcludesEventsThatEndedWithTheirPublisher) {
   DiskGuests world{{}, {}};
   Lab& lab = world.lab;
-  const std::size_t publisher = lab.add(wire::release_flags);
+  const std::size_t publisher = lab.add();
   lab.pass(std::chrono::seconds{5});
   lab.open(publisher, Use::publish);
   ASSERT_TRUE(lab.gather(world.tag));

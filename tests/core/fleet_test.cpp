@@ -10,7 +10,7 @@ namespace {
 class StorageNodes : public testing::Test {
  protected:
   std::size_t add(NodeRole role, std::size_t seed = 0) {
-    const std::size_t index = lab_.add(wire::flag_register, seed, role);
+    const std::size_t index = lab_.add(0, seed, role);
     lab_.pass(seconds{1});
     return index;
   }
@@ -89,7 +89,7 @@ TEST_F(StorageNodes, ABurstOfNewNodesIsNotFlooded) {
   constexpr std::size_t count = 60;
   lab_.checks_invariants = false;
   add_nodes(1);
-  for (; lab_.size() < count; lab_.pass(milliseconds{20})) lab_.add(wire::flag_register, 0, NodeRole::relay);
+  for (; lab_.size() < count; lab_.pass(milliseconds{20})) lab_.add(0, 0, NodeRole::relay);
   lab_.pass(seconds{30});
   for (std::size_t node = 0; node < count; ++node) EXPECT_EQ(lab_.at(node).core->nodes().all().size(), count);
   EXPECT_LT(lab_.sent[wire::Kind::node_push], count * count);
@@ -134,7 +134,7 @@ TEST_F(StorageNodes, AnIdleLinkSurvivesTheStartOfAnUploadBesideIt) {
 
 TEST_F(StorageNodes, ATopicIsNotCreatedOnNodesThatAreDown) {
   add_nodes(2);
-  lab_.add(wire::flag_register | wire::flag_storage, 0, NodeRole::storage);
+  lab_.add(wire::flag_storage, 0, NodeRole::storage);
   lab_.pass(seconds{5});
   lab_.kill(2);
   lab_.pass(seconds{20});
@@ -183,7 +183,7 @@ TEST_F(StorageNodes, ATopicOutlivesMoreReplicaChangesThanItsRecordCanList) {
 
 TEST(Starvation, RepeatedLatenessMarksTheLinksOfALargeOverlay) {
   Lab lab{0};
-  for (int i = 0; i < 32; ++i) lab.add(wire::flag_register, 0, NodeRole::relay);
+  for (int i = 0; i < 32; ++i) lab.add(0, 0, NodeRole::relay);
   lab.pass(std::chrono::seconds{20});
   PeerCore& core = *lab.at(5).core;
   core.on_deadline(lab.now() + std::chrono::seconds{2});

@@ -33,8 +33,8 @@ class GuestRuns {
     return condition();
   }
 
-  void join(std::uint32_t key, Use use = Use::publish, std::uint32_t flags = wire::flag_lifecycle) {
-    lab.start_guest(guest, key, flags);
+  void join(std::uint32_t key, Use use = Use::publish) {
+    lab.start_guest(guest, key);
     const PeerCore& core = *lab.at(guest).core;
     ASSERT_TRUE(until([&] { return core.directory().find(tag) != nullptr; }));
     lab.open(guest, use);

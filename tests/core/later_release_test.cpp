@@ -125,8 +125,7 @@ TEST(Note, ALongOneReachesEveryPeerAndSurvivesAnUpdateAndTheCatalog) {
 
 TEST(Note, PeersOfTheFirstReleaseAreNoReplicasOfExtendedTopics) {
   Lab lab{0};
-  lab.add();
-  lab.at(0).self.flags = 0;
+  lab.add(first_release);
   lab.add();
   lab.add();
   lab.pass(seconds{5});

@@ -123,8 +123,9 @@ TEST_F(MemoryReplicaInquiry, EndsWithAnAbstentionAndNotWithSilence) {
 }
 
 TEST(LongPartition, APeerWithoutTheTopicAbstainsUnlessTheRequesterIsOlder) {
-  Lab lab{2};
-  lab.add(wire::flag_denials);
+  Lab lab{1};
+  lab.add(Lacks{wire::flag_denials});
+  lab.add();
   lab.pass(seconds{5});
   const SingleHaveEntry events{StreamTag{7}, {}, std::array{SeqRange{Seq{1}, Seq{1}}}};
   std::vector<std::byte> pull(64);

@@ -49,7 +49,7 @@ TopicId channel_of(const TopicRecord& record) {
 
 // Adds peer 1 as the only replica of the topics. Returns a store that has them all.
 std::vector<StoredTopic> add_replica(Lab& lab, const Declarations& topics) {
-  lab.add(wire::flag_storage);
+  lab.add(wire::flag_storage, 0, NodeRole::storage);
   lab.pass(seconds{5});
   std::vector<StoredTopic> store;
   for (const auto& [name, contract] : topics) {

@@ -17,10 +17,10 @@ using testing::IsEmpty;
 // Peer 0 publishes, and the two others subscribe.
 struct PreviewLab : Lab {
   explicit PreviewLab(const Contract& contract = {.reliability = Reliability::unreliable},
-                      std::uint32_t last_flags = wire::flag_previews)
+                      Lacks last_lacks = {})
       : Lab{1} {
-    add(wire::flag_previews);
-    add(last_flags);
+    add();
+    add(last_lacks);
     pass(seconds{5});
     tag = open(0, Use::publish, contract);
     pass(seconds{1});
@@ -108,7 +108,7 @@ TEST(Previews, OneInTheNameOfAnotherPeerIsAForgery) {
 TEST(Previews, OtherContractsAndOlderReceiversGetNone) {
   EXPECT_FALSE(PreviewLab{Contract{}}.preview(1));
   EXPECT_FALSE(PreviewLab({.reliability = Reliability::unreliable, .order = Order::causal}).preview(1));
-  EXPECT_FALSE(PreviewLab({.reliability = Reliability::unreliable}, 0).preview(1));
+  EXPECT_FALSE(PreviewLab({.reliability = Reliability::unreliable}, Lacks{wire::flag_previews}).preview(1));
 }
 
 }  // namespace

@@ -18,8 +18,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-constexpr std::uint32_t relaying_node = wire::flag_circuits | wire::flag_relay;
-
 // The first `open` peers accept connections. The others advertise addresses that nobody can dial.
 class NatLab : public Lab {
  public:
@@ -27,7 +25,7 @@ class NatLab : public Lab {
       : Lab{0, config, seed} {
     can_dial = [open](std::size_t, std::size_t to) { return to < open; };
     for (std::size_t i = 0; i < open + hidden; ++i) {
-      add(relaying_node);
+      add();
       pass(milliseconds{100});
     }
     if (size() > 0) pass(seconds{5});
@@ -124,7 +122,7 @@ INSTANTIATE_TEST_SUITE_P(Contracts, RelayedContract,
 void form_line(NatLab& lab, std::size_t peers) {
   lab.can_dial = [](std::size_t from, std::size_t to) { return from + 1 == to || to + 1 == from; };
   for (std::size_t i = 0; i < peers; ++i) {
-    lab.add(relaying_node, i == 0 ? 0 : i - 1);
+    lab.add(0, i == 0 ? 0 : i - 1);
     lab.pass(milliseconds{100});
   }
   lab.pass(seconds{5});
@@ -151,8 +149,8 @@ TEST(Relay, APeerThatCanDialBackNeedsNoCircuit) {
   few.membership.guest_target = 1;
   NatLab lab{1, 0, few};
   lab.can_dial = [](std::size_t, std::size_t to) { return to != 2; };
-  lab.add(relaying_node | wire::flag_guest);
-  lab.add(relaying_node | wire::flag_guest);
+  lab.add(wire::flag_guest);
+  lab.add(wire::flag_guest);
   lab.pass(seconds{5});
   ASSERT_EQ(lab.link(1, 2), nullptr);
 
@@ -408,7 +406,7 @@ TEST(Relay, ASeedNearItsLinkLimitGivesUpCarriers) {
   NatLab lab{1, 0, config};
   lab.checks_invariants = false;
   for (int i = 0; i < 18; ++i) {
-    lab.add(relaying_node);
+    lab.add();
     lab.pass(milliseconds{100});
   }
   lab.pass(seconds{5});
@@ -419,9 +417,9 @@ TEST(Relay, ASeedNearItsLinkLimitGivesUpCarriers) {
 TEST(Relay, APeerThatDoesNotRelayCarriesNoCircuit) {
   NatLab lab{0, 0};
   lab.can_dial = [](std::size_t, std::size_t to) { return to == 0; };
-  lab.add(wire::flag_circuits);
-  lab.add(relaying_node);
-  lab.add(relaying_node);
+  lab.add(Lacks{wire::flag_relay});
+  lab.add();
+  lab.add();
   lab.pass(seconds{20});
 
   EXPECT_EQ(lab.link(1, 2), nullptr);
@@ -435,8 +433,8 @@ TEST(Relay, APeerWithoutTheFeatureGetsNoNewFrame) {
     EXPECT_FALSE(packet.to >= 3 && kind >= wire::Kind::circuit_open && kind <= wire::Kind::link_moved);
     return false;
   };
-  lab.add();
-  lab.add();
+  lab.add(first_release);
+  lab.add(first_release);
   lab.pass(seconds{5});
   const TopicTag tag = lab.all_subscribe(1);
   lab.stream(1, tag, 5, milliseconds{50});
@@ -518,18 +516,16 @@ TEST(Relay, AHubForwardsAboutOneCopyForEachSubscriber) {
 
 class RelayedGuests : public testing::Test {
  protected:
-  static constexpr std::uint32_t current = wire::flag_lifecycle | wire::flag_circuits;
-
   // A guest that has joined through peer 0.
-  std::size_t add_guest(std::uint32_t flags = current) {
+  std::size_t add_guest(Lacks lacks = {}) {
     const std::size_t guest = lab.add();
     lab.kill(guest);
-    lab.start_guest(guest, static_cast<std::uint32_t>(guest), flags);
+    lab.start_guest(guest, static_cast<std::uint32_t>(guest), lacks);
     lab.pass(milliseconds{300});
     return guest;
   }
-  std::size_t add_subscriber(std::uint32_t flags = current) {
-    const std::size_t guest = add_guest(flags);
+  std::size_t add_subscriber(Lacks lacks = {}) {
+    const std::size_t guest = add_guest(lacks);
     tag = lab.open(guest, Use::subscribe);
     EXPECT_TRUE(lab.gather(tag));
     return guest;
@@ -593,7 +589,7 @@ TEST_F(RelayedGuests, GetNoReceiptFromANodeThatOnlyForwards) {
 
 TEST_F(RelayedGuests, ReachAGuestOfTheOldReleaseThroughTheirNode) {
   lab.open(0, Use::publish);
-  const std::size_t subscriber = add_subscriber(0), publisher = add_publisher();
+  const std::size_t subscriber = add_subscriber(first_release), publisher = add_publisher();
   lab.stream(publisher, tag, 3, milliseconds{500});
 
   lab.expect_all_in_order(subscriber, publisher);

@@ -141,7 +141,7 @@ TEST(Release, ASubscriberKeepsTheRecordAtEveryPeerUntilItHasCrashed) {
 TEST(Release, ARecordWithAMemberOfTheOldReleaseStays) {
   Lab lab{2};
   lab.pass(seconds{5});
-  lab.at(1).self.flags = 0;
+  lab.at(1).self.flags = 0;  // the first release
   lab.open(1, Use::subscribe);
   lab.pass(seconds{1});
   lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::topic_push; };

@@ -179,7 +179,7 @@ TEST(StreamLimits, AMemberOfTheFirstReleaseHearsOfFourStreamsOfAPublisher) {
   Lab& lab = guests.lab;
   const std::size_t legacy = lab.add();
   lab.kill(legacy);
-  lab.start_guest(legacy, 1000, 0);
+  lab.start_guest(legacy, 1000, first_release);
   lab.pass(std::chrono::seconds{5});
   lab.open(legacy, Use::subscribe);
   ASSERT_TRUE(lab.gather(guests.tag));

@@ -393,7 +393,7 @@ void holds_10_kb(const Limited& with) {
 struct Relayed : lab::Lab {
   Relayed(const Limited& with, std::size_t peers) : Lab{0, with.settings.core} {
     can_dial = [](std::size_t, std::size_t to) { return to == 0; };
-    while (size() < peers) add(wire::flag_circuits | wire::flag_relay), pass(100ms);
+    while (size() < peers) add(), pass(100ms);
     pass(5s);
   }
   void send_from_1_to_2(int events, std::size_t bytes) {

@@ -32,6 +32,12 @@ struct Got {
   bool operator==(const Got&) const = default;
 };
 
+// The flags that a peer lacks. Without this, a peer of the lab has all flags of the current release.
+struct Lacks {
+  std::uint32_t flags = 0;
+};
+inline constexpr Lacks first_release{wire::release_flags};
+
 class Lab {
  public:
   struct Peer {
@@ -66,8 +72,12 @@ class Lab {
     peers_.clear();
   }
 
-  // The new peer joins through peer `seed_peer`.
+  // The new peer joins through peer `seed_peer`. It has `flags` in addition to those of the release.
   std::size_t add(std::uint32_t flags = 0, std::size_t seed_peer = 0, NodeRole role = NodeRole::program) {
+    return add(Lacks{}, flags, seed_peer, role);
+  }
+  std::size_t add(Lacks lacks, std::uint32_t flags = 0, std::size_t seed_peer = 0,
+                  NodeRole role = NodeRole::program) {
     auto peer = std::make_unique<Peer>();
     peer->self.role = role;
     Key32 seed{};
@@ -77,7 +87,7 @@ class Lab {
     peer->self.crypto = &toy_crypto();
     peer->self.secret = &peer->secret;
     peer->self.incarnation = Incarnation{1};
-    peer->self.flags = wire::flag_lifecycle | flags;
+    set_flags(peer->self, flags, lacks);
     peer->self.addresses.push_back(address(peers_.size()));
     peer->core = std::make_unique<PeerCore>(config_, peer->self, slabs_, records_,
                                             Rng{1000 * seed_ + peers_.size() + 1});
@@ -91,7 +101,7 @@ class Lab {
   }
 
   // Replaces a stopped peer by a new process of a guest. Equal `key` numbers give the same identity.
-  void start_guest(std::size_t i, std::uint32_t key, std::uint32_t flags = wire::flag_lifecycle) {
+  void start_guest(std::size_t i, std::uint32_t key, Lacks lacks = {}) {
     BOATO_CHECK(!at(i).up);
     std::erase_if(ends_, [&](const auto& end) { return end.first.first == i || end.second.first == i; });
     peers_[i] = std::make_unique<Peer>();
@@ -102,7 +112,7 @@ class Lab {
     peer.self.crypto = &toy_crypto();
     peer.self.secret = &peer.secret;
     peer.self.incarnation = Incarnation{peer.self.wall_us(now_)};
-    peer.self.flags = flags | wire::flag_guest | wire::flag_no_inbound;
+    set_flags(peer.self, wire::flag_guest | wire::flag_no_inbound, lacks);
     peer.core =
         std::make_unique<PeerCore>(config_, peer.self, slabs_, records_, Rng{peer.self.incarnation.raw()});
     peer.core->start(now_, std::vector{address(0)});
@@ -121,9 +131,10 @@ class Lab {
     peer->self.incarnation = Incarnation{peer->self.wall_us(now_ + clock_ahead)};
     peer->core =
         std::make_unique<PeerCore>(config_, peer->self, slabs_, records_, Rng{peer->self.incarnation.raw()});
+    const bool keeps_folder = persist || !store.empty();
     if (!store.empty()) peer->core->recover(now_, std::move(store), std::nullopt);
     peer->core->remember(now_, at(i).core->directory().declarations(), {});
-    if (persist) peer->core->restore_fleet(now_, at(i).core->saved_fleet());
+    if (keeps_folder) peer->core->restore_fleet(now_, at(i).core->saved_fleet());
     peers_[i] = std::move(peer);
     at(i).core->start(now_, seed_peer == i ? std::vector<Address>{} : std::vector{address(seed_peer)});
     settle(i);
@@ -136,7 +147,13 @@ class Lab {
 
   TopicTag open(std::size_t i, Use use, const std::optional<Contract>& contract = {},
                 std::string_view name = "t") {
-    const auto tag = at(i).core->open_topic(now_, name, contract, use);
+    auto tag = at(i).core->open_topic(now_, name, contract, use);
+    // Storage nodes vote on a declaration, and the caller polls for the result.
+    for (int polls = 0; !tag && tag.error() == Errc::would_block && polls < 1000; ++polls) {
+      settle(i);
+      pass(delay);
+      tag = at(i).core->open_topic(now_, name, contract, use);
+    }
     EXPECT_TRUE(tag.has_value());
     settle(i);
     return *tag;
@@ -291,6 +308,12 @@ class Lab {
     void on_drop(const Drop& d) { lab.at(self).drops[{d.reason, d.peer}] += d.n; }
   };
 
+  // As in the real host, every peer but a guest relays unless its configuration forbids it.
+  void set_flags(Self& self, std::uint32_t flags, Lacks lacks) const {
+    if (config_.relay.enabled && (flags & wire::flag_guest) == 0 && (lacks.flags & wire::flag_circuits) == 0)
+      flags |= wire::flag_relay;
+    self.flags = (self.flags | flags) & ~lacks.flags;
+  }
   static Address address(std::size_t i) {
     Address a;
     a.port = static_cast<std::uint16_t>(1000 + i);

@@ -14,8 +14,9 @@ namespace boato::lab {
 class Market : public ::testing::Test {
  protected:
   void gather(std::size_t peers, const std::function<std::string(std::size_t)>& wants,
-              const std::optional<Contract>& contract = {}) {
-    lab = std::make_unique<Lab>(peers, config);
+              const std::optional<Contract>& contract = {}, Lacks last_lacks = {}) {
+    lab = std::make_unique<Lab>(peers - 1, config);
+    lab->add(last_lacks);
     for (std::size_t i = 1; i < peers; ++i) {
       const auto opened =
           lab->at(i).core->open_topic(lab->now(), "t", contract, Use::subscribe, {.interest = wants(i)});

@@ -326,10 +326,21 @@ TEST_F(Market, EventsOfADeadPublisherThatFindNoRoomBecomeAGap) {
   }
 }
 
-TEST_F(Market, UnreliableTopicsAreNotRouted) {
+TEST_F(Market, UnreliableTopicsAreRouted) {
+  gather(8, own_number, Contract{.reliability = Reliability::unreliable});
+
+  publish(2);
+  lab->pass(seconds{1});
+
+  EXPECT_EQ(lab->sent[wire::Kind::cast], 0U);
+  EXPECT_EQ(lab->sent[wire::Kind::cast_to], 1U);
+  for (std::size_t i = 1; i < lab->size(); ++i) EXPECT_EQ(numbers(i).size(), i == 2 ? 1U : 0U) << i;
+}
+
+TEST_F(Market, UnreliableTopicsAreNotRoutedWithAMemberOfAnOlderRelease) {
   Contract contract;
   contract.reliability = Reliability::unreliable;
-  gather(8, own_number, contract);
+  gather(8, own_number, contract, Lacks{wire::flag_routes});
 
   publish(2);
   lab->pass(seconds{1});
