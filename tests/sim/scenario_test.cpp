@@ -98,6 +98,17 @@ TEST(ScenarioFile, ReadsMomentsAtRandomAndWhoIsMeant) {
   EXPECT_EQ(to_text(*parse_scenario(to_text(*s), "again.sim", error)), to_text(*s));
 }
 
+TEST(ScenarioFile, ACrashCanLoseAllUnsyncedWrites) {
+  ScenarioError error;
+  const auto s = parse_scenario("[timeline]\nat 3s crash 1 lose-unsynced\nat 4s crash 1\n", "x.sim", error);
+
+  ASSERT_TRUE(s) << error.text;
+  ASSERT_EQ(s->actions.size(), 2U);
+  EXPECT_TRUE(s->actions[0].lose_unsynced);
+  EXPECT_FALSE(s->actions[1].lose_unsynced);
+  EXPECT_THAT(to_text(*s), HasSubstr("crash 1 lose-unsynced"));
+}
+
 TEST(ScenarioFile, AGateNeedsWhatMeasuresIt) {
   EXPECT_THAT(error_of("[gates]\ngone_p99 <= 3\n"), HasSubstr("gone_p99 needs 'watch_deaths = true'"));
   EXPECT_THAT(error_of("[gates]\nadded_p99 <= 3\n"), HasSubstr("needs 'calm = 20s .. 40s'"));

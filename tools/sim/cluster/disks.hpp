@@ -31,6 +31,8 @@ class Disks {
   void stall(std::uint32_t peer, Time until) { stalled_until_[peer] = std::max(stalled_until_[peer], until); }
   Incarnation open(std::uint32_t peer, Incarnation opener) { return disks_.at(peer).open(opener); }
   void crash(std::uint32_t peer) { disks_.at(peer).crash(rng_); }
+  // Only crash() may follow, because the process awaits answers to these writes.
+  void drop_unsynced(std::uint32_t peer) { disks_.at(peer).drop_unsynced(); }
   void wipe(std::uint32_t peer) { disks_.at(peer).wipe(scheduler_.now()); }
   void write(std::uint32_t peer, Persist persist);
   void read(std::uint32_t peer, const ReadWish& request);

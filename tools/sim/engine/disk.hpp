@@ -34,6 +34,7 @@ class Disk {
   Persisted commit();
   // Power is gone: of what waits, some of the oldest has made it.
   void crash(Rng& rng);
+  void drop_unsynced() { waiting_.clear(); }
   void wipe(Time now);
   // Returns the process that created the store. That is `opener` for a new or wiped disk.
   Incarnation open(Incarnation opener) { return *(made_by_ = made_by_.value_or(opener)); }

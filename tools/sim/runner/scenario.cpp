@@ -379,6 +379,8 @@ class Parser {
         a.lost = true;
       } else if (word == "wiped") {
         a.wiped = true;
+      } else if (word == "lose-unsynced") {
+        a.lose_unsynced = true;
       } else if (word == "around") {
         a.around = true;
       } else if (word == "one-way") {

@@ -103,6 +103,7 @@ struct Action {
   bool lost = false;    // restart: with its data folder gone, so under a new key
   bool wiped = false;   // restart: under its key, with its store gone
   bool around = false;  // refilter: whatever else a member's filters take, they take the same numbers always
+  bool lose_unsynced = false;  // crash: no waiting write reaches the disk
   std::string topic;
 };
 

@@ -96,6 +96,7 @@ std::string to_text(const Scenario& s) {
     if (a.silent) out << " silent";
     if (a.lost) out << " lost";
     if (a.wiped) out << " wiped";
+    if (a.lose_unsynced) out << " lose-unsynced";
     if (a.around) out << " around";
     if (a.one_way) out << " one-way";
     if (a.spare_publishers) out << " spare-publishers";

@@ -109,6 +109,7 @@ void Run::act(const Action& a) {
   switch (a.verb) {
     case Verb::crash:
       for (const std::uint32_t i : choose(a.who, awake)) {
+        if (a.lose_unsynced && w.disks().find(i)) w.disks().drop_unsynced(i);
         w.lifecycle().crash(i, a.silent);
         ++changes_;
         if (a.lasting > Duration{0}) absent_.insert(i);
