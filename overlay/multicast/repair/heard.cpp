@@ -82,7 +82,7 @@ void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
 
 // The stream stays without a name, and counts as had: so our frontiers agree with those of the others.
 void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::vector<Lost>& lost) {
-  if (BOATO_MUTANT(216)) return;  // asks for ever
+  if (BOATO_MUTANT(216)) return;
   StreamSet& streams = context_.streams;
   const std::size_t before = lost.size();
   for (std::size_t i = streams.heard().size(); i-- > 0;) {
