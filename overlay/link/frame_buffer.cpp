@@ -104,4 +104,9 @@ void FrameBuffer::release_if_idle() {
   begin_ = end_ = 0;
 }
 
+void FrameBuffer::trim() {
+  release_if_idle();
+  next_slab_bytes_ = std::max(slab_bytes_min, next_slab_bytes_ / 2);
+}
+
 }  // namespace boato

@@ -41,15 +41,19 @@ class FrameBuffer {
   }
   // Gives the slab back if nobody looks at it and no frame is partial.
   void release_if_idle();
+  // Call it periodically. It also halves the size of the next slab, so only fast traffic gets large ones.
+  void trim();
   [[nodiscard]] std::uint64_t moved_heads() const { return moved_heads_; }
 
  private:
+  static constexpr std::uint32_t slab_bytes_min = 4096;  // One small event can keep a slab alive.
+
   void make_room(SlabPool& pool, std::size_t bytes);
   [[nodiscard]] std::size_t partial_frame_bytes() const;
 
   SlabRef slab_;
   std::uint32_t begin_ = 0, end_ = 0;
-  std::uint32_t next_slab_bytes_ = 16384;  // grows with the traffic of this class, up to slab_bytes_max
+  std::uint32_t next_slab_bytes_ = slab_bytes_min;  // follows the traffic of this class, up to slab_bytes_max
   std::byte under_kind_{};
   std::uint64_t moved_heads_ = 0;
 };

@@ -360,7 +360,7 @@ bool Link::measure(Time now, std::size_t unconfirmed) {
 }
 
 void Link::trim() {
-  for (Incoming& incoming : in_) incoming.buffer.release_if_idle();
+  for (Incoming& incoming : in_) incoming.buffer.trim();
   for (FairQueue& queue : out_) queue.trim();
 }
 

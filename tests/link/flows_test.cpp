@@ -285,5 +285,26 @@ TEST_F(Flows, TrimGivesBackWhatABurstNeeded) {
   EXPECT_EQ(pair.listener_got.frames.back().bytes, pattern(30));
 }
 
+// The receiver keeps each frame, as the event cache does, so every slab fills up.
+TEST_F(Flows, OnlyFastTrafficGetsLargeSlabs) {
+  Pair pair{a, b};
+  pair.pump();
+  pair.listener_got.keep = true;
+  const auto largest_new_slab = [&](int frames_per_trim) {
+    std::size_t largest = 0;
+    for (int i = 1; i <= 400; ++i) {
+      EXPECT_EQ(send(pair.dialler, Flow::reliable, pattern(1000), a.slabs), Queued::ok);
+      const std::size_t before = b.slabs.live_bytes();
+      pair.pump();
+      largest = std::max(largest, b.slabs.live_bytes() - before);
+      if (i % frames_per_trim == 0) pair.listener.trim();
+    }
+    return largest;
+  };
+
+  EXPECT_EQ(largest_new_slab(1), 4096U);
+  EXPECT_EQ(largest_new_slab(400), 131072U);
+}
+
 }  // namespace
 }  // namespace boato
