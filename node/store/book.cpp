@@ -4,8 +4,6 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t cached_streams_max = 2048;  // x 300 B
-
 bool is_pinned(const StreamRow& stream) {
   return stream.changed || !stream.above.empty() || !stream.faults.empty();
 }
@@ -104,8 +102,8 @@ StreamRow& Book::cache(StreamRow row) {
   return streams_.emplace(id, std::move(row)).first->second;
 }
 
-void Book::trim() {
-  if (streams_.size() <= pinned_ + cached_streams_max) return;
+void Book::trim(std::size_t cached_max) {
+  if (streams_.size() <= pinned_ + cached_max) return;
   std::erase_if(streams_, [](const auto& stream) { return !is_pinned(stream.second); });
   std::erase_if(stream_ids_, [&](const auto& name) { return !streams_.contains(name.second); });
   pinned_ = streams_.size();
@@ -131,16 +129,16 @@ void Book::remove_stream(RowId id) {
   store.streams -= streams_.erase(id);
 }
 
-std::optional<std::string> Book::load(Tables& tables) {
+std::optional<std::string> Book::load(Tables& tables, std::size_t cached_max) {
   *this = Book{};
   tables_ = &tables;
-  if (auto wrong = load_rows(tables)) return wrong;
+  if (auto wrong = load_rows(tables, cached_max)) return wrong;
   for (const auto& [id, topic] : topics_)
     if (auto wrong = walk(tables, topic)) return wrong;
   return std::nullopt;
 }
 
-std::optional<std::string> Book::load_rows(Tables& tables) {
+std::optional<std::string> Book::load_rows(Tables& tables, std::size_t cached_max) {
   const auto row = tables.load_store();
   if (!row) return "the store's header row is corrupt";
   store = *row;
@@ -165,7 +163,7 @@ std::optional<std::string> Book::load_rows(Tables& tables) {
     if (bad == 0 && !wrong_index) wrong_index = walk(tables, stream);
     if (const auto own = faults.extract(stream.id)) stream.faults = std::move(own.mapped());
     cache(std::move(stream));
-    trim();
+    trim(cached_max);
   });
   if (bad > 0) return std::to_string(bad) + " rows of logs, topics or streams are corrupt";
   if (logs_.size() != store.logs || topics_.size() != store.topics || streams != store.streams)

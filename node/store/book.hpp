@@ -17,6 +17,9 @@ namespace boato {
 
 class Book {
  public:
+  // Sizes of the cache. A row takes 300 B.
+  static constexpr std::size_t many_streams = 2048, few_streams = 256;
+
   StoreRow store;
 
   [[nodiscard]] LogRow* find_log(const LogName& name);
@@ -39,7 +42,7 @@ class Book {
   StreamRow& add_stream(RowId topic, const PeerId& publisher, Incarnation incarnation);
   void remove_stream(RowId id);
   // Empties a full cache, which ends the references to streams. Streams with holes or faults always stay.
-  void trim();
+  void trim(std::size_t cached_max = many_streams);
   [[nodiscard]] StreamName name_of(const StreamRow& stream) const {
     return {topics_.at(stream.topic).topic, stream.publisher, stream.incarnation};
   }
@@ -51,7 +54,7 @@ class Book {
   // Reads all of it. Every row must check, every row the store counted must be there, and the indexes must
   // hold what their sums say. What is not so is said in words: the database has lost something.
   // `tables` must outlive the book.
-  [[nodiscard]] std::optional<std::string> load(Tables& tables);
+  [[nodiscard]] std::optional<std::string> load(Tables& tables, std::size_t cached_max = many_streams);
   // Whether the indexes of names lead to these rows. Readers find a topic or a stream through them.
   [[nodiscard]] bool matches_name_indexes(Database& db) const;
 
@@ -62,7 +65,7 @@ class Book {
   void save_touched(Tables& tables);
 
  private:
-  [[nodiscard]] std::optional<std::string> load_rows(Tables& tables);
+  [[nodiscard]] std::optional<std::string> load_rows(Tables& tables, std::size_t cached_max);
   [[nodiscard]] std::optional<std::string> walk(Tables& tables, StreamRow& stream);
   [[nodiscard]] std::optional<std::string> walk(Tables& tables, const TopicRow& topic);
 

@@ -137,7 +137,7 @@ bool Check::load(const std::optional<MarkSlot>& mark) {
   {
     Tables& tables = tables_ = Tables{db_};
     db_.run("BEGIN");
-    wrong = book_.load(tables);
+    wrong = book_.load(tables, Book::few_streams);
     if (has_wal_ && !wrong && !book_.matches_name_indexes(db_))
       wrong = "an index of names does not match its table";
     if (has_wal_ && !wrong) wrong = Segments::verify(db_, {folder_, vfs_});
@@ -238,7 +238,7 @@ void Check::rows() {
     }
     if (!any) break;
     payloads_.close();
-    book_.trim();
+    book_.trim(Book::few_streams);
     if (progress_) progress_(facts_.batches - before);
   }
   const std::string of =

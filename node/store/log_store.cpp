@@ -15,6 +15,10 @@ namespace {
 constexpr int checkpoint_pages =
     1024;  // x 4 KiB = 4 MiB of log: what a reader looks through, and a restart reads
 
+// A store is quiet if its commits are this far apart on average, over a period.
+constexpr Duration quiet_commit_interval = std::chrono::milliseconds{10};
+constexpr Duration quiet_store_period = std::chrono::seconds{10};
+
 constexpr std::string_view no_space_at_all = "the disk is full, and the reserve is used up";
 
 // SQLite keeps the size of its log for its own hook only.
@@ -326,7 +330,23 @@ bool LogStore::idle() {
     checkpoint();
   if (scarce() && !fenced_) look_at_space();
   if (settle() && mark_.unsynced() > 0 && !mark_.sync()) fence("the mark file cannot be synced");
+  release_quiet_caches();
   return !fenced_;
+}
+
+// Both caches evict only when they are full, so a quiet store would slowly fill them with data that it never
+// reads again. The kernel's page cache has the same data.
+void LogStore::release_quiet_caches() {
+  // take_floors() needs the rows of its streams.
+  if (!seen_ || fenced_ || !is_flushed() || !committed_floors_.empty()) return;
+  if (!period_began_) period_began_ = seen_;
+  const Duration elapsed = *seen_ - *period_began_;
+  if (elapsed < quiet_store_period) return;
+  period_began_ = seen_;
+  const std::uint64_t commits = counts_.commits - std::exchange(commits_before_period_, counts_.commits);
+  if (std::cmp_greater(commits, elapsed / quiet_commit_interval)) return;
+  book_.trim(Book::few_streams);
+  sqlite3_db_release_memory(db_.raw());
 }
 
 void LogStore::evacuate() {

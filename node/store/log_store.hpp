@@ -108,6 +108,7 @@ class LogStore {
   void shrink();
   void evacuate();
   void pack();
+  void release_quiet_caches();
 
   bool attempt(std::span<const Persist> batches, std::vector<Persisted>& answers);
   bool begin();
@@ -190,6 +191,8 @@ class LogStore {
   bool retaining_ = false;  // more to let go than one transaction took
   int log_pages_ = 0;       // in the log of SQLite since the last checkpoint
   std::string why_;
+  std::optional<Time> period_began_;  // for release_quiet_caches()
+  std::uint64_t commits_before_period_ = 0;
 };
 
 }  // namespace boato

@@ -5,11 +5,24 @@
 #include "node/store/schema.hpp"
 #include "tests/store/lab.hpp"
 
+#include <malloc.h>
 #include <sqlite3.h>
+
+// Sanitizers replace the allocator, so mallinfo2() does not see their heap.
+// NOLINTNEXTLINE(readability-identifier-naming)
+extern "C" [[gnu::weak]] std::size_t __sanitizer_get_current_allocated_bytes();
 
 namespace boato {
 
 namespace {
+
+std::int64_t heap_outside_sqlite() {
+  const auto heap = ::mallinfo2();
+  const std::size_t bytes = __sanitizer_get_current_allocated_bytes != nullptr
+                                ? __sanitizer_get_current_allocated_bytes()
+                                : heap.uordblks + heap.hblkhd;
+  return static_cast<std::int64_t>(bytes) - sqlite3_memory_used();
+}
 
 struct EndedLab : Lab {
   AppendBatch event_of(std::uint64_t stream, std::uint64_t seq) {
@@ -28,6 +41,14 @@ struct EndedLab : Lab {
     }
     batch.ops.emplace_back(list);
     ASSERT_TRUE(store->commit(std::span{&batch, 1}, answers));
+  }
+  // Lets ten seconds pass with so many commits.
+  void pass_period(int commits) {
+    for (int i = 0; i < commits; ++i) {
+      now += Duration{std::chrono::seconds{10}} / commits;
+      ASSERT_TRUE(log());
+    }
+    ASSERT_TRUE(store->idle());
   }
   std::vector<EndedEntry> find(std::uint64_t stream, ListPosition upto = list_position_max) {
     return reader().ended(test_path, {EndedQuery::Purpose::find, upto, {StreamTag{~stream}}})->entries;
@@ -50,6 +71,41 @@ TEST(EndedStreams, AreCheckedWithASmallCache) {
                                 [&](std::uint64_t) { held = sqlite3_memory_used() - before; }));
   EXPECT_GT(held, 0);
   EXPECT_LT(held, 1 << 20);
+}
+
+TEST(EndedStreams, AreCheckedWithFewRowsInMemory) {
+  EndedLab lab;
+  lab.list_streams(2000);
+  ASSERT_TRUE(lab.store->flush());
+  const std::int64_t before = heap_outside_sqlite();
+  std::int64_t most = 0;
+  StoreFacts facts;
+  static_cast<void>(check_store(lab.options.folder, lab.disk.vfs(), facts, [&](std::uint64_t) {
+    most = std::max(most, heap_outside_sqlite() - before);
+  }));
+  EXPECT_EQ(facts.events, 2000U);
+  EXPECT_GT(most, 0);
+  EXPECT_LT(most, 200'000);  // All rows would take 600 kB.
+}
+
+TEST(EndedStreams, LeaveTheCachesOfAQuietStoreOnly) {
+  EndedLab lab;
+  lab.list_streams(2000);
+  ASSERT_TRUE(lab.store->idle());
+  const std::int64_t filled = sqlite3_memory_used();
+
+  lab.pass_period(2000);
+  EXPECT_EQ(lab.store->book().streams().size(), 2000U);
+  EXPECT_GT(sqlite3_memory_used(), filled - 100'000);
+
+  lab.pass_period(100);
+  EXPECT_TRUE(lab.store->book().streams().empty());
+  EXPECT_LT(sqlite3_memory_used(), filled - 500'000);
+
+  ASSERT_TRUE(lab.keep(lab.event_of(7, 1), lab.event_of(7, 2)));
+  EXPECT_EQ(lab.store->counts().duplicates, 1U);
+  EXPECT_EQ(lab.find(7).at(0).held, Seq{2});
+  EXPECT_EQ(lab.damage(), "");
 }
 
 TEST(EndedStreams, AreLeftToTheDatabaseAndCanContinue) {
