@@ -36,7 +36,7 @@ void ComparisonScheduler::on_ready(Time now, bool welcomed) {
 void ComparisonScheduler::on_roster_changed(Time now, UpdateSource source, std::size_t new_members) {
   const bool broadcast = source == UpdateSource::broadcast;
   if (broadcast) last_broadcast_ = now;
-  if (!ctx_.status.ready() || (broadcast && BOATO_MUTANT(mutant::no_comparison_after_broadcast))) return;
+  if (!ctx_.status.ready() || (broadcast && BOATO_MUTANT(mutant::change_triggers_no_comparison))) return;
   const bool burst = disseminator_.in_burst(now);
   if (burst) after_burst_at_ = disseminator_.burst_end() + ctx_.rng.jitter(ctx_.config.digest_after_news);
   const bool soon = !broadcast && (!burst || new_members > roster_few_entries / 8);

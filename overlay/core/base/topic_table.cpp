@@ -2,6 +2,7 @@
 #include "overlay/core/base/topic_table.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/roster/mutants.hpp"
 #include "overlay/roster/roster_machine.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 
@@ -113,7 +114,8 @@ void TopicTable::reschedule_marked(Time now) {
 void TopicTable::update(Time now, Schedule& schedule) {
   const TopicState& topic = *schedule.topic;
   if (const std::uint64_t activity = topic.activity();
-      topic.role.joined() && std::exchange(schedule.notified_activity, activity) != activity)
+      topic.role.joined() && std::exchange(schedule.notified_activity, activity) != activity &&
+      !BOATO_MUTANT(mutant::change_triggers_no_comparison))
     peer_.reconciler.on_change(now);
   const Time at = topic.next_deadline();
   if (at >= schedule.timer) return;

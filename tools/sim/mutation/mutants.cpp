@@ -82,12 +82,12 @@ const std::vector<PlantedFault>& planted_faults() {
       {146, "roster", "a suspected member does not refute", "false-alarm", 1},
       {147, "roster", "an earlier incarnation counts as well", {}, 9},
       {148, "roster", "a member refutes with the suspected entry", "false-alarm", 1},
-      {149, "roster", "a suspicion never expires", {}, 4},
+      {149, "roster", "a suspicion never expires", "two-survivors", 1},
       {150, "roster", "a leave notice is treated as a normal entry", {}, 1},
       {151, "roster", "roster comparison skips the last range", {}, 1},
       {152, "roster", "a lone accusation is sent once, to dead relays", "lone-witness", 0},
       {153, "roster", "a mass failure is detected one member at a time", "run-of-dead", 1},
-      {154, "roster", "missed updates are not requested", "news-in-storm", 4},
+      {154, "roster", "an update triggers no comparison of rosters", "news-at-rest", 1},
       {155, "roster", "a member that has left ignores requests", "quick-leave", 2},
       {156, "roster", "two joiners admit each other and stop searching", "together", 1},
       {157, "roster", "updates are not batched in a churn burst", "rush", 1},
@@ -139,7 +139,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {251, "multicast", "a rejected signature later counts as verified", "filters-liars", 1},
       {252, "multicast", "makes no gap claim for events inside a batch", "filters-busy", 1},
       {253, "multicast", "events evicted by the publisher count as lost", "filters-disk", 1},
-      {254, "multicast", "a dead publisher's events are forwarded only once", "filters-apart", 1},
+      {254, "multicast", "a dead publisher's events are forwarded only once", "filters-offers", 1},
       {401, "replica", "acknowledgements from a closed link still count", "wiped", 1},
       {402, "replica", "sends HELD before the store has answered", "disks", 1},
       {403, "replica", "writes refused by a full disk count as stored", "disks", 4},
@@ -184,7 +184,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {1806, "queue", "two messages of one key are leased together", "queues", 1},
       {1807, "queue", "a new keeper repeats the client's leases", "queues", 1},
       {1901, "register", "any storage node counts as a majority", "names", 6},
-      {1902, "register", "a removal does not need the topic's replicas", "names", 14},
+      {1902, "register", "a removal does not need the topic's replicas", "names", 6},
   };
   return faults;
 }
