@@ -20,6 +20,7 @@
 #include "node/server/late_declarations.hpp"
 #include "node/server/node_status.hpp"
 #include "node/server/service_notifier.hpp"
+#include "node/util/heap_trimmer.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/log.hpp"
 #include "node/util/signals.hpp"
@@ -445,6 +446,7 @@ Exit NodeRun::run(Signals& signals) {
   pollfd polled[2] = {{signals.fd(), POLLIN, 0}, {STDOUT_FILENO, POLLOUT, 0}};
   constexpr auto tidy_every = std::chrono::seconds{10};
   const bool has_gateways = !gateways_.empty();
+  HeapTrimmer heap;
   for (auto tidied = Clock::now();;) {
     if (has_gateways) gateways_.report_to(*peer_);
     const int ready = ::poll(polled, 2, has_gateways ? 2'000 : 10'000);
@@ -453,6 +455,7 @@ Exit NodeRun::run(Signals& signals) {
       say_ready();
     }
     if (ready != 0 || Clock::now() - tidied >= tidy_every) {
+      heap.on_period(Clock::now() - tidied);
       tidied = Clock::now();
       log_->unfold();
       hub_->drop_idle_topics();

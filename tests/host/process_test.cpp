@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a peer does to the process that embeds it.
+#include "node/util/heap_trimmer.hpp"
 #include "tests/host/lab.hpp"
 
 #include <sys/wait.h>
@@ -50,6 +51,29 @@ TEST(Process, APeerTakesNoClosedStandardDescriptor) {
   }
   ::dup2(saved, STDIN_FILENO);
   ::close(saved);
+}
+
+std::int64_t resident_bytes() {
+  std::int64_t pages = 0, resident = 0;
+  std::ifstream{"/proc/self/statm"} >> pages >> resident;
+  return resident * ::sysconf(_SC_PAGESIZE);
+}
+
+TEST(Process, FreedMemoryReturnsToTheKernelOnlyAfterAQuietPeriod) {
+  constexpr std::int64_t mib = 1 << 20;
+  std::vector<std::string> blocks(8192, std::string(4000, 'x'));
+  if (std::cmp_less(::mallinfo2().uordblks, 30 * mib)) GTEST_SKIP() << "a sanitizer has replaced the heap";
+  // The remaining blocks keep the heap from shrinking at its end.
+  for (std::size_t i = 0; i < blocks.size(); ++i)
+    if (i % 64 != 63) std::string{}.swap(blocks[i]);
+  const std::int64_t before = resident_bytes();
+  HeapTrimmer heap;
+
+  heap.on_period(std::chrono::seconds{10}, 5 * CLOCKS_PER_SEC);
+  EXPECT_GT(resident_bytes(), before - mib);
+
+  heap.on_period(std::chrono::seconds{10}, 5 * CLOCKS_PER_SEC + CLOCKS_PER_SEC / 2);
+  EXPECT_LT(resident_bytes(), before - 24 * mib);
 }
 
 TEST(Process, ParallelTestsNeverListenOnTheSameAddress) {
