@@ -75,6 +75,46 @@ class Affected(unittest.TestCase):
         self.step("passed")
         self.assertEqual(self.select(), ["cli.usage"])
 
+    def test_edit_that_is_undone_during_a_run_has_not_passed(self):
+        self.write("tests/cli/usage.py", "broken\n")
+        self.select()
+        self.write("tests/cli/usage.py", "from harness import Lab\n")
+        self.step("passed")
+        self.write("tests/cli/usage.py", "broken\n")
+        self.assertEqual(self.select(), ["cli.usage"])
+
+    def test_commit_does_not_hide_a_change_from_the_first_run(self):
+        (self.root / "build/passed.json").unlink()
+        self.write(".gitignore", "build/\n__pycache__/\n")
+        git = ["git", "-C", self.root, "-c", "user.name=test", "-c", "user.email=test@example.org"]
+        for command in (["init", "-q"], ["add", "."], ["commit", "-qm", "first"]):
+            subprocess.run(git + command, check=True)
+        self.write("tests/cli/usage.py", "broken\n")
+        self.assertEqual(self.select(), UNIT_TESTS + ["cli.usage"])
+        subprocess.run(git + ["commit", "-qam", "second"], check=True)
+        self.assertEqual(self.select(), UNIT_TESTS + ["cli.usage"])
+
+    def test_new_test_of_an_unchanged_script_runs(self):
+        (self.root / "link").symlink_to(self.root / "tests")
+        with open(self.root / "build/CTestTestfile.cmake", "a") as file:
+            file.write(f"add_test(cli.again {self.root}/link/cli/usage.py Again)\n")
+        self.assertEqual(self.select(), ["cli.again"])
+        self.step("passed")
+        self.write("tests/cli/usage.py", "# edited\n")
+        self.assertEqual(self.select(), ["cli.usage", "cli.again"])
+
+    def test_program_that_a_script_starts_selects_it(self):
+        self.write("tests/cli/queues.py", "run('worker.py')\n")
+        self.select()
+        self.step("passed")
+        self.write("tests/cli/worker.py", "")
+        self.assertEqual(self.select(), ["cli.queues"])
+
+    def test_public_header_builds_the_programs(self):
+        self.write("include/boato/peer.hpp", "")
+        self.select()
+        self.assertIn("programs", self.targets)
+
     def test_data_file_selects_its_module(self):
         self.write("tests/store/format4/events.db", "new")
         self.assertEqual(self.select(), ["store.B.One"])
@@ -116,7 +156,7 @@ class Table(unittest.TestCase):
             names = [test.name for test in affected.registered_tests(Path(folder))]
         for paths, tests in affected.NEAREST_TESTS.items():
             self.assertTrue(any(re.match(paths, path) for path in files), paths)
-            if not tests.startswith("sim"):  # These are listed only after their program is built.
+            if not tests.startswith(("sim", "mutants")):  # Not every build lists these.
                 self.assertTrue(any(re.fullmatch(tests, name) for name in names), tests)
 
 

@@ -52,23 +52,27 @@ configure() {
   [ -n "${configured[$1]:-}" ] || { group "configure $1" cmake --preset "$1" && configured[$1]=1; }
 }
 
-# static_checks: the checks that need no build. build/test must be configured.
+# static_checks PRESET: the checks that need no build. The preset must be configured.
 static_checks() {
   group format tools/dev/format --check
   group layers tools/dev/layers.py --check
   group "flake8 and mypy" tools/dev/lint.py --only python
   group "eslint and tsc" tools/dev/web/lint
-  group "house rules" tools/dev/tidy.py --build build/test
-  group clang-tidy tools/dev/lint.py --only cpp --build build/test
+  group "house rules" tools/dev/tidy.py --build "build/$1"
+  group clang-tidy tools/dev/lint.py --only cpp --build "build/$1"
 }
 
 # changed_checks FILE...: the same for these files. build/quick must be configured.
 changed_checks() {
-  local sources
+  local sources rules=' (\.clang-format|\.clang-tidy|\.flake8|\.mypy\.ini|tools/dev/lint-exempt\.txt) '
+  if [[ " $* " =~ $rules ]]; then
+    static_checks quick
+    return
+  fi
   mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.[ch]pp$')
   [ ${#sources[@]} -eq 0 ] || group format tools/dev/format --check "${sources[@]}"
   [ $# -eq 0 ] || group linters tools/dev/lint.py --build build/quick "$@"
-  [[ " $*" != *" node/page/"* ]] || group "eslint and tsc" tools/dev/web/lint
+  [[ " $*" != *" node/page/"* && " $*" != *" tools/dev/web/"* ]] || group "eslint and tsc" tools/dev/web/lint
   group layers tools/dev/layers.py --check
   group "house rules" tools/dev/tidy.py --build build/quick
 }
