@@ -3,6 +3,7 @@
 #include "node/cli/ask.hpp"
 #include "node/cli/overlay_text.hpp"
 #include "node/commands/commands.hpp"
+#include "node/util/printable.hpp"
 
 namespace boato {
 

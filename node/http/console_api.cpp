@@ -3,6 +3,7 @@
 
 #include "node/health/views.hpp"
 #include "node/server/node_status.hpp"
+#include "node/util/printable.hpp"
 #include "node/util/start_text.hpp"
 
 #include <algorithm>

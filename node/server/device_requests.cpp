@@ -5,6 +5,7 @@
 
 #include "node/format/item_json.hpp"
 #include "node/server/request_fields.hpp"
+#include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
