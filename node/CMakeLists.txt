@@ -145,6 +145,7 @@ set(host_sources
   host/requests/local_requests.cpp
   host/requests/request_state.cpp
   host/requests/responder_state.cpp
+  host/storage/device_store.cpp
   host/storage/host_store.cpp
   host/storage/catalog_file.cpp
   host/storage/catalog_keeper.cpp

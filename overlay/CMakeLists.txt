@@ -51,6 +51,7 @@ target_sources(boato PRIVATE
   membership/directory_check.cpp
   membership/directory_merge.cpp
   membership/directory_spread.cpp
+  membership/directory_standing.cpp
   membership/domains.cpp
   membership/edge_manager.cpp
   membership/genesis.cpp
@@ -136,6 +137,8 @@ target_sources(boato PRIVATE
   stream/stream_set.cpp
   replica/choice.cpp
   replica/holder.cpp
+  replica/repeat_check.cpp
+  core/replicas/repeats.cpp
   replica/journal.cpp
   replica/ram_store.cpp
   replica/settling.cpp
@@ -186,6 +189,7 @@ target_sources(boato PRIVATE
   order/delivery.cpp
   order/causal.cpp
   order/fifo.cpp
+  order/predecessor_gate.cpp
   order/heads.cpp
   order/merged_runs.cpp
   order/number_index.cpp
@@ -265,6 +269,7 @@ target_sources(boato PRIVATE
   core/ended/list_writer.cpp
   core/ended/stream_loader.cpp
   core/ended/waiting_requests.cpp
+  core/base/address_evidence.cpp
   core/fleet/copy_cleaner.cpp
   core/fleet/fleet.cpp
   core/fleet/name_decider.cpp
@@ -276,6 +281,7 @@ target_sources(boato PRIVATE
   core/fleet/register_changes.cpp
   core/fleet/register_gossip.cpp
   core/fleet/stop_guard.cpp
+  core/fleet/stranger_nodes.cpp
   core/fleet/vote_round.cpp
   core/inspect/inspector.cpp
   core/inspect/readiness.cpp
@@ -295,7 +301,9 @@ target_sources(boato PRIVATE
   core/links/stragglers.cpp
   core/links/topic_link_uses.cpp
   core/outbox/disk_outbox.cpp
+  core/outbox/moved_batch.cpp
   core/outbox/outbox_log.cpp
+  core/outbox/outbox_record.cpp
   core/per_topic/announced_runs.cpp
   core/per_topic/ordering.cpp
   core/per_topic/own_stream.cpp

@@ -2,6 +2,7 @@
 #include "overlay/peer_core.hpp"
 
 #include "overlay/core/access/read_guard.hpp"
+#include "overlay/core/base/address_evidence.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/core_parts.hpp"
 #include "overlay/core/replicas/stored_announcements.hpp"
@@ -61,12 +62,12 @@ std::vector<PeerId> PeerCore::relays_of(LinkId link) const { return parts().rela
 RelayLoad PeerCore::relay_load() const { return parts().relays.load(); }
 
 void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declarations,
-                        std::span<const Address> peers) {
+                        std::span<const RememberedPeer> peers) {
   const Step core = step(now);
   for (const auto& statements : declarations) core->peer.directory.recover(now, statements);
   core->peer.expect_guests(now);
   if (peers.empty()) return;
-  core->peer.membership.add_remembered(now, peers);
+  core->peer.membership.add_remembered(now, with_ids(peers, core->peer.nodes));
   core->peer.expect_neighbours(now);
 }
 
@@ -278,8 +279,8 @@ Result<void, Errc> PeerCore::remove_topic(Time now, std::string_view name) {
   return removed;
 }
 
-void PeerCore::set_first_number(Time now, std::string_view name, std::uint64_t number) {
-  step(now)->peer.directory.set_first_number(name, number);
+void PeerCore::set_restored(Time now, RestoredTopic topic) {
+  step(now)->peer.directory.set_restored(std::move(topic));
 }
 
 std::size_t PeerCore::count_replicas_for(Time now, std::string_view name, Contract contract) const {
@@ -671,7 +672,7 @@ std::vector<OutboxView> PeerCore::outbox() const { return parts().outbox.views(p
 std::optional<ReadWish> PeerCore::read_outbox(TopicTag topic, Incarnation incarnation, Seq after) {
   return step()->outbox.read_after(topic, incarnation, after);
 }
-void PeerCore::discard_outbox(TopicTag topic) { step()->outbox.discard(topic); }
+void PeerCore::discard_outbox(TopicTag topic) { step()->outbox.discard(parts().last_step(), topic); }
 
 std::vector<DirectMessage> PeerCore::take_direct() { return step()->direct.take(); }
 bool PeerCore::has_direct() const { return parts().direct.pending(); }

@@ -26,6 +26,8 @@
 #include "overlay/effects/link_table.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/fleet/saved_fleet.hpp"
+#include "overlay/membership/remembered_peer.hpp"
+#include "overlay/membership/restored_topic.hpp"
 #include "overlay/relay/status.hpp"
 #include "overlay/replica/stored.hpp"
 #include "overlay/stream/stream_key.hpp"
@@ -87,10 +89,10 @@ class PeerCore {
   void secure_relayed_links(const LinkSetup& setup, const Key32& entropy);
   void start(Time now, std::span<const Address> seeds);
   void add_seeds(Time now, std::span<const Address> seeds);  // for names that were resolved after start()
-  // Passes what an earlier run stored of directory().declarations() and of its neighbours' addresses. Call it
-  // after recover() and before start().
+  // Passes what an earlier run stored of directory().declarations() and of its neighbours. Call it after
+  // recover() and restore_fleet(), and before start().
   void remember(Time now, std::span<const std::vector<std::byte>> declarations,
-                std::span<const Address> peers);
+                std::span<const RememberedPeer> peers);
   void on_link_up(Time now, const LinkUp& up);
   void on_link_down(Time now, LinkId link, CloseReason why);
   void on_dial_failed(Time now, const DialWish& dial);  // none of the addresses answered
@@ -209,8 +211,8 @@ class PeerCore {
   // Deletes a topic. Errors: no_such, conflict (it carries a domain), and for a topic with replicas
   // would_block and no_quorum as in open_topic().
   Result<void, Errc> remove_topic(Time now, std::string_view name);
-  // See Directory::set_first_number.
-  void set_first_number(Time now, std::string_view name, std::uint64_t number);
+  // See Directory::set_restored.
+  void set_restored(Time now, RestoredTopic topic);
   // How many replicas a new topic would get.
   [[nodiscard]] std::size_t count_replicas_for(Time now, std::string_view name, Contract contract) const;
   // Whether this peer has the topics and access rules that a linked peer had at `since`. Repeat the call

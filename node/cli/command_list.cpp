@@ -162,7 +162,9 @@ constexpr CommandText texts[] = {
      "  boato init --name a --run\n"
      "  sudo boato init --system && sudo systemctl enable --now boato\n\n"
      "It creates the network key, the authority's key, an identity with all rights, and the configuration.\n"
-     "The files go to ~/.config/boato, or beside the file of --config. It overwrites none of them."},
+     "The files go to ~/.config/boato, or beside the file of --config. It overwrites none of them.\n"
+     "A device with an outbox may join again: it keeps the outbox, and its former files get the suffix "
+     ".old."},
     {"invite", "write the secret with which a new host joins",
      "  boato invite db2 db3                 writes db2.invitation and db3.invitation, with all rights\n"
      "  boato invite edge-7 --publish 'sensors/7/#' --subscribe commands/7 --expires 90d\n"

@@ -4,6 +4,7 @@
 #include "node/host/base/addresses.hpp"
 #include "node/host/base/durable_files.hpp"
 #include "node/host/config/identity_file.hpp"
+#include "node/host/storage/device_store.hpp"
 #include "node/util/file_text.hpp"
 #include "node/util/json.hpp"
 #include "node/util/line_ends.hpp"
@@ -55,7 +56,7 @@ std::string authority_key_beside(const std::string& config_file) {
   return fs::path{config_file}.parent_path() / "authority.key";
 }
 
-Result<HostSetup> HostSetup::plan(const Arguments& arguments) {
+Result<HostSetup> HostSetup::plan(const Arguments& arguments, const Invitation* invitation) {
   HostSetup setup;
   setup.listen_ =
       arguments.setup.listen.empty() ? std::vector<std::string>{"0.0.0.0:7470"} : arguments.setup.listen;
@@ -63,7 +64,8 @@ Result<HostSetup> HostSetup::plan(const Arguments& arguments) {
     if (const auto endpoint = parse_endpoint(address); !endpoint)
       return Error{Errc::bad_config, "--listen: " + endpoint.error().detail};
   if (const auto chosen = setup.choose_paths(arguments); !chosen) return chosen.error();
-  if (const auto unused = setup.check_unused(); !unused) return unused.error();
+  setup.keeps_outbox_ = invitation != nullptr && setup.renews_device(*invitation);
+  if (const auto unused = setup.check_unused(); !unused && !setup.keeps_outbox_) return unused.error();
   return setup;
 }
 
@@ -107,6 +109,20 @@ Result<void> HostSetup::check_unused() const {
   return {};
 }
 
+// The same invitation is accepted again only if its setup was interrupted.
+bool HostSetup::renews_device(const Invitation& invitation) const {
+  const auto identity = read_key_file(data_ / "identity", "the identity file");
+  return !invitation.stores && !(identity && *identity == invitation.identity && has_settings(config_)) &&
+         holds_only_outboxes(data_ / "store");
+}
+
+Result<void> HostSetup::set_aside_settings() const {
+  for (const fs::path& path : {config_, key_file()})
+    if (is_present(path) && ::rename(path.c_str(), (path.string() + ".old").c_str()) != 0)
+      return setup_failure(path);
+  return {};
+}
+
 Result<void> HostSetup::make_folder() const {
   if (!boato::make_folder(config_.parent_path())) return setup_failure(config_.parent_path());
   // The members of the group boato read the configuration to find their node.
@@ -128,9 +144,13 @@ std::string HostSetup::config_text(const Invitation& invitation) const {
 
 Result<void> HostSetup::write_files(const Invitation& invitation) const {
   if (auto made = make_folder(); !made) return made;
-  if (auto written = write_key_file(key_file(), invitation.network_key); !written) return written;
   const auto folder = DataFolder::open(data_);
   if (!folder) return folder.error();
+  if (keeps_outbox_) {
+    if (auto moved = set_aside_settings(); !moved) return moved;
+    if (auto replaced = folder->replace_identity(invitation.identity); !replaced) return replaced;
+  }
+  if (auto written = write_key_file(key_file(), invitation.network_key); !written) return written;
   if (const auto identity = folder->identity(invitation.identity); !identity) return identity.error();
   if (auto written = replace_file(data_ / "access", "boato-access-1\n" + invitation.grant); !written)
     return written;
@@ -144,7 +164,7 @@ Result<void> HostSetup::write_files(const Invitation& invitation) const {
 
 Result<void> HostSetup::write(const Invitation& invitation) const {
   auto written = write_files(invitation);
-  if (!written)
+  if (!written && !keeps_outbox_)
     for (const fs::path& path : {key_file(), data_ / "identity", data_ / "access"}) ::unlink(path.c_str());
   return written;
 }

@@ -17,10 +17,13 @@ namespace boato {
 
 class HostSetup {
  public:
-  // Chooses the paths, and checks that it would overwrite nothing. Errors: bad_config, conflict.
-  [[nodiscard]] static Result<HostSetup> plan(const Arguments& arguments);
+  // Chooses the paths, and checks that it would overwrite nothing. A new `invitation` may replace the setup
+  // of a device, which keeps its outbox. Errors: bad_config, conflict.
+  [[nodiscard]] static Result<HostSetup> plan(const Arguments& arguments,
+                                              const Invitation* invitation = nullptr);
 
   [[nodiscard]] std::string config_file() const { return config_; }
+  [[nodiscard]] bool keeps_outbox() const { return keeps_outbox_; }
   [[nodiscard]] Result<void> make_folder() const;
   // The configuration comes last. After a failure, no file of this call is left. Errors: bad_config.
   [[nodiscard]] Result<void> write(const Invitation& invitation) const;
@@ -34,12 +37,15 @@ class HostSetup {
   [[nodiscard]] std::filesystem::path key_file() const { return config_.parent_path() / "network.key"; }
   [[nodiscard]] Result<void> choose_paths(const Arguments& arguments);
   [[nodiscard]] Result<void> check_unused() const;
+  [[nodiscard]] bool renews_device(const Invitation& invitation) const;
+  [[nodiscard]] Result<void> set_aside_settings() const;
   [[nodiscard]] Result<void> write_files(const Invitation& invitation) const;
   [[nodiscard]] std::string config_text(const Invitation& invitation) const;
 
   std::filesystem::path config_, data_;
   std::vector<std::string> listen_;
   std::optional<Owner> service_;  // the user of the system node
+  bool keeps_outbox_ = false;
 };
 
 }  // namespace boato

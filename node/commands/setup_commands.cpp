@@ -209,9 +209,12 @@ Exit run_join(const Arguments& arguments, Report& report) {
       rule && rule->grant.expires <= std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now()))
     return report.error(Error{Errc::not_allowed, "the invitation expired at " + to_text(rule->grant.expires) +
                                                      ": get a new one with 'boato invite'"});
-  const auto setup = HostSetup::plan(arguments);
+  const auto setup = HostSetup::plan(arguments, &*invitation);
   if (!setup) return report.error(setup.error());
   if (const auto written = setup->write(*invitation); !written) return report.error(written.error());
+  if (setup->keeps_outbox())
+    report.say("kept the outbox, which the node sends under its new identity; former settings are in " +
+               printable(setup->config_file()) + ".old");
   return finish_setup(arguments, *setup, *invitation, report);
 }
 

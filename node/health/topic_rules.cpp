@@ -2,7 +2,7 @@
 // The problems of topics, queues and consumer groups.
 #include "node/format/reader_names.hpp"
 #include "node/health/rules.hpp"
-#include "node/util/restore_topic.hpp"
+#include "overlay/parse/restore_topic.hpp"
 
 #include <algorithm>
 
@@ -212,6 +212,14 @@ void add_incident(const Overlay& overlay, const report::Incident& incident, std:
   }
   problem.remedy = "Check the history for missing or renumbered events. Then run 'boato health resolve " +
                    incident.topic + "'.";
+  if (incident.publisher != PeerId{}) {
+    problem.kind = "event_conflict";
+    problem.title = "Event IDs used twice";
+    problem.subjects.push_back(node_subject(overlay, incident.publisher));
+    problem.cause = "The publisher sent other events under the IDs of stored ones. They got no receipts.";
+    problem.remedy =
+        "Upgrade the publisher, and restart it. Then run 'boato health resolve " + incident.topic + "'.";
+  }
   problem.since =
       WallTime{Duration{static_cast<Duration::rep>(std::min<std::uint64_t>(incident.at_us, INT64_MAX))}};
   out.push_back(std::move(problem));

@@ -109,7 +109,7 @@ void Connectivity::check_limits(TightLimits& limits) const {
 }
 
 bool Connectivity::has_joined(Time now) const {
-  return !core_.membership().active().empty() ||
+  return !core_.membership().active().empty() || core_.membership().is_last_node() ||
          (parts_.settings.join.empty() && core_.joined() && now >= discovering_until_);
 }
 

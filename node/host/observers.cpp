@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/observers.hpp"
 
+#include "node/host/config/identity_file.hpp"
 #include "node/host/inspect/health_metrics.hpp"
 #include "node/host/inspect/routing_metrics.hpp"
 #include "overlay/base/text.hpp"
@@ -49,6 +50,15 @@ void Observers::on_notice(Time now, const TopicNotice& notice) {
   state_log_.on_notice(now, notice);
   node_log_.on_notice(now, notice);
   reporter_.on_notice(now, notice);
+  // Nodes of release 0.4.0 compare only incarnations, so the next start gets a higher one.
+  const std::string& folder = observed_.parts.options.data_dir;
+  if (notice.kind != TopicNotice::Kind::outranked || folder.empty()) return;
+  const auto raised = raise_incarnation(folder, Incarnation{notice.number});
+  if (!raised || *raised)
+    log_.write("identity.outranked",
+               {.level = "warn",
+                .reason = raised ? "the data folder is older than an earlier run of this peer"
+                                 : raised.error().detail});
 }
 
 // An unknown topic has no name here, so invented tags fill no rows.

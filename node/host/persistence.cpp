@@ -58,8 +58,8 @@ Result<bool> Persistence::open_catalog(Time now, uv_loop_t& loop) {
   auto fleet = read_nodes_file(parts_.nodes_path);
   if (!fleet) return fleet.error();
   const bool remembers_peers = !catalog->peers.empty();
-  core_.remember(now, catalog->declarations, catalog->peers);
   core_.restore_fleet(now, *fleet);
+  core_.remember(now, catalog->declarations, catalog->peers);
   catalog_ = std::make_unique<CatalogKeeper>(loop, log_, parts_.catalog_path, std::move(*catalog),
                                              parts_.nodes_path, std::move(*fleet));
   return remembers_peers;

@@ -102,6 +102,8 @@ struct TopicNotice {
     absent,
     overruled,  // this peer stored the topic under a declaration that has lost to the older one of `peer`
     accepted,   // the outbox has synced the own events up to `number`
+    outranked,  // an earlier run of this peer had the higher incarnation or rank `number`
+    contested,  // `peer` has sent other bytes under the ID of a stored event, and gets no receipts
   };
   Kind kind{};
   TopicTag topic;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/fleet/electorate.hpp"
 
+#include "overlay/base/identity_mutants.hpp"
 #include "overlay/base/mix.hpp"
 #include "overlay/fleet/mutants.hpp"
 
@@ -23,6 +24,11 @@ std::vector<PeerId> highest_ranked(std::vector<const NodeEntry*> nodes, std::uin
   return ids;
 }
 
+void keep_nodes_with_folders(std::vector<const NodeEntry*>& nodes) {
+  if (std::ranges::any_of(nodes, &NodeEntry::has_folder))
+    std::erase_if(nodes, [](const NodeEntry* node) { return !node->has_folder(); });
+}
+
 bool is_majority_of(const std::vector<PeerId>& nodes, const Electorate::Test& agrees) {
   const auto twice = 2 * static_cast<std::size_t>(std::ranges::count_if(nodes, agrees));
   if (BOATO_MUTANT(mutant::any_node_is_a_majority) && twice > 0) return true;
@@ -32,15 +38,20 @@ bool is_majority_of(const std::vector<PeerId>& nodes, const Electorate::Test& ag
 }  // namespace
 
 Electorate::Electorate(const NodeRegister& nodes, Subject subject, std::string_view name,
-                       const Test& is_eligible) {
+                       const Test& is_eligible, Rule rule) {
   std::uint64_t key = 0;
   for (const char letter : name) key = mix(key + static_cast<unsigned char>(letter));
   std::vector<const NodeEntry*> before, after;
   for (const auto& [id, node] : nodes.all()) {
     if (!node.is_storage_node() || !is_eligible(id)) continue;
+    if ((node.flags & wire::flag_ranks) == 0 && (node.has_folder() || node.up())) rule = Rule::all_nodes;
     if (node.seniority > 0) before.push_back(&node);
     if (subject == Subject::topic && node.remark.verdict != wire::NodeVerdict::forgetting)
       after.push_back(&node);
+  }
+  if (rule == Rule::current && !BOATO_MUTANT(mutant::every_node_votes)) {
+    keep_nodes_with_folders(before);
+    keep_nodes_with_folders(after);
   }
   before_ = highest_ranked(std::move(before), key);
   after_ = highest_ranked(std::move(after), key);

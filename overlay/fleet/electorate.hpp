@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The storage nodes that decide about one name, and what a majority of them is.
 //
+// Only nodes with a data folder vote, unless there are none. A node without one returns from each crash as
+// another node, and its former selves would soon be a majority of the voters.
+//
 // A node joins and is forgotten in two steps. Between them, a decision needs a majority both with the node
 // and without it. The second step is taken only when a majority has stored the first, so the majorities of
 // two peers always share a node.
@@ -23,8 +26,14 @@ class Electorate {
     node,  // Only admitted nodes decide.
   };
 
+  enum class Rule : std::uint8_t {
+    current,    // It is `all_nodes` while a voter runs release 0.4.0 or an earlier one.
+    all_nodes,  // Nodes without a data folder vote too.
+  };
+
   Electorate() = default;
-  Electorate(const NodeRegister& nodes, Subject subject, std::string_view name, const Test& is_eligible);
+  Electorate(const NodeRegister& nodes, Subject subject, std::string_view name, const Test& is_eligible,
+             Rule rule = Rule::current);
 
   // More than half of the nodes agree, or exactly half with the oldest among them.
   [[nodiscard]] bool has_majority(const Test& agrees) const;

@@ -3,6 +3,8 @@
 #pragma once
 
 #include "overlay/wire/node_messages.hpp"
+#include "overlay/wire/precedence.hpp"
+#include "overlay/wire/records.hpp"
 #include "overlay/wire/statement.hpp"
 
 #include <optional>
@@ -30,6 +32,11 @@ struct NodeFacts {
   std::vector<std::byte> statement;
 
   [[nodiscard]] wire::NodeRun run() const { return {incarnation, phase >= wire::NodePhase::stopped}; }
+  [[nodiscard]] wire::Precedence precedence() const { return wire::precedence(incarnation, version); }
+  // It can return with its identity and its votes. Release 0.4.0 shows that by its store or its earlier runs.
+  [[nodiscard]] bool has_folder() const {
+    return (flags & (wire::flag_folder | wire::flag_storage)) != 0 || !runs.empty();
+  }
 };
 
 // Empty if the statement is malformed. The signature is not checked.
@@ -46,6 +53,8 @@ struct NodeEntry : NodeFacts {
     std::uint64_t version = 0, seniority = 0, since_us = 0;
     std::vector<std::byte> statement;
     bool has_ended = false;
+
+    [[nodiscard]] wire::Precedence precedence() const { return wire::precedence(incarnation, version); }
   };
   // The record of an earlier run that the present one does not continue. It proves that the data folder is an
   // old copy.

@@ -15,13 +15,13 @@ namespace {
 // A node's own record always beats that of a neighbour.
 bool is_newer_record(const NodeFacts& a, const NodeFacts& b) {
   if (a.by_neighbour != b.by_neighbour) return b.by_neighbour;
-  return std::tie(a.incarnation, a.version, a.statement) > std::tie(b.incarnation, b.version, b.statement);
+  return a.precedence() != b.precedence() ? a.precedence() > b.precedence() : a.statement > b.statement;
 }
 
 // A newer record refutes a remark. A forgotten node stays forgotten over restarts, though, until it has given
 // up its admission. Otherwise it could vote with other nodes that the majority has forgotten.
 bool remark_applies(const NodeEntry::Remark& remark, const NodeFacts& record) {
-  return std::tie(remark.incarnation, remark.version) >= std::tie(record.incarnation, record.version) ||
+  return remark.precedence() >= record.precedence() ||
          (remark.verdict >= wire::NodeVerdict::forgetting && !record.by_neighbour && record.seniority > 0 &&
           remark.seniority == record.seniority);
 }
@@ -32,7 +32,7 @@ bool is_stronger_remark(const NodeEntry::Remark& a, const NodeEntry::Remark& b) 
 }
 
 bool proves_old_copy(const NodeFacts& earlier, const NodeEntry& node) {
-  return !earlier.by_neighbour && earlier.incarnation < node.incarnation &&
+  return !earlier.by_neighbour && earlier.incarnation != node.incarnation &&
          !boato::continues(node.runs, earlier.run()) &&
          (!node.missed ||
           std::pair{earlier.run(), earlier.statement} > std::pair{node.missed->run, node.missed->statement});
@@ -136,8 +136,7 @@ NodeRegister::Merge NodeRegister::merge_remark(Time now, const wire::StatementVi
   wire::FinalNodeRemark extended;
   remark.has_ended = wire::decode_record(statement.body, extended) && extended.has_ended;
   // A remark on a record that the node has never signed could not be refuted.
-  const bool is_premature =
-      std::tie(remark.incarnation, remark.version) > std::tie(node.incarnation, node.version);
+  const bool is_premature = remark.precedence() > node.precedence();
   if (is_premature || !remark_applies(remark, node) || !is_stronger_remark(remark, node.remark) ||
       (trusts && !trusts(statement.issuer)))
     return Merge::done;

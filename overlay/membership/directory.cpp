@@ -116,8 +116,10 @@ Result<std::vector<std::byte>, Errc> Directory::draft(Time now, std::string_view
   genesis.created_us =
       std::min(creation_time_max, std::max(self_.wall_us(now), greatest_created_ + created_step));
   genesis.nonce = rng_.next();
-  if (contract && name == first_number_.first && wire::is_total(contract->order))
-    genesis.first_number = first_number_.second;
+  if (contract && name == restored_.name && wire::has_replicas(*contract)) {
+    genesis.succeeds = restored_.succeeds;
+    if (wire::is_total(contract->order)) genesis.first_number = restored_.first_number;
+  }
   if (contract && wire::has_replicas(*contract)) {
     genesis.replicas = choose(topic_id(*self_.crypto, name, genesis.life));
     if (genesis.replicas.set.empty()) return Errc::no_quorum;
@@ -145,7 +147,9 @@ TopicRecord* Directory::merge_founding(Bytes statements) {
       !wire::decode_record(statement.body, parsed))
     return nullptr;
   const TopicTag tag = tag_of(topic_id(*self_.crypto, parsed.name, parsed.life));
-  if (merge_genesis(statement, tag) > Merge::changed) return nullptr;
+  const Standing standing = standing_of(statements, tag, nullptr);
+  if (standing == Standing::obsolete) return at(tag);
+  if (merge_genesis(statement, tag, standing) > Merge::changed) return nullptr;
   TopicRecord& record = *at(tag);
   for (Bytes rest = statements.subspan(statement.whole.size()); wire::parse_statement(rest, statement);) {
     const Bytes words = same_words(rest);
@@ -252,6 +256,11 @@ void Directory::on(Time now, const LinkInfo& from, const wire::LeasedTopicPush& 
 void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush& m, Duration lease,
                            Active active, Effects& fx) {
   if (!at(m.topic) && long_dead(now, m.statements)) return;
+  const Standing standing = standing_of(m.statements, m.topic, &from);
+  if (standing == Standing::obsolete) {
+    has_refused_declaration_ = true;
+    return fetched(m.topic, from.id, fx);
+  }
   ByteReader in{m.statements};
   packed_.clear();  // what changed
   bool whole = false;
@@ -284,7 +293,7 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
         !(statement.type == wire::StatementType::topic_history && may_store_(now, statement.issuer, *name))) {
       fx.drop(DropReason::not_allowed, m.topic, statement.issuer);
     } else if (statement.type == wire::StatementType::topic_genesis) {
-      merged = merge_genesis(statement, m.topic);
+      merged = merge_genesis(statement, m.topic, n == 0 ? standing : Standing::equal);
       if (merged == Merge::changed && !record && at(m.topic)->implicit) leases_.grant(now, m.topic, lease);
       if (merged == Merge::refused) report_full(statement, m.topic, fx);
     } else if (!record) {

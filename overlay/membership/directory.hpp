@@ -3,7 +3,7 @@
 // and names a few members to begin with. Changes spread over the active view: whole to a few neighbours at
 // once, by name to the others, who fetch what they lack; range fingerprints with a neighbour now and then
 // find what was lost. Everything in a record is a signed statement, checked before it is kept or passed on.
-// Two geneses of one topic are decided alike by everybody, from the records alone (genesis.hpp).
+// Two geneses of one topic are decided by their nodes (directory_standing.cpp), and then by genesis.hpp.
 // Contacts are the greatest (incarnation, version) per peer, and of those the newest
 // few. Knows topics, statements and the links it is given as active; does not know rosters, nor who chose the
 // links.
@@ -22,6 +22,7 @@
 #include "overlay/membership/directory_check.hpp"
 #include "overlay/membership/genesis.hpp"
 #include "overlay/membership/leases.hpp"
+#include "overlay/membership/restored_topic.hpp"
 #include "overlay/membership/topic_record.hpp"
 #include "overlay/wire/directory_messages.hpp"
 
@@ -85,9 +86,15 @@ class Directory {
                                              std::uint64_t first_life, const Choose& choose);
   // Merges and spreads what draft() has returned at any peer. Errors: too_large.
   Result<const TopicRecord*, Errc> create(Time now, Bytes statements, Active active, Effects& fx);
-  // The next drafts of this name get a total order that begins at `number`. It replaces an earlier call.
-  void set_first_number(std::string_view name, std::uint64_t number) {
-    first_number_ = {std::string{name}, number};
+  // The next drafts of this name are restored topics. It replaces an earlier call.
+  void set_restored(RestoredTopic topic) { restored_ = std::move(topic); }
+  // Tells whether any of these statements names a storage node of today's overlay. It answers nothing while
+  // the overlay has no such node.
+  using NodeTest = std::function<std::optional<bool>(Bytes statements)>;
+  void set_node_test(NodeTest names_storage_node) { names_storage_node_ = std::move(names_storage_node); }
+  // A declaration that was refused for its nodes may win now.
+  void on_storage_nodes_changed(Time now) {
+    if (std::exchange(has_refused_declaration_, false)) next_compare_ = std::min(next_compare_, now);
   }
   void set_nodes_absent(bool absent) { nodes_absent_ = absent; }
   // Merges a record that this peer stored: its genesis, configurations and tombstone. Invalid parts are
@@ -188,8 +195,15 @@ class Directory {
                   Effects& fx);
   void report_full(const wire::StatementView& statement, TopicTag topic, Effects& fx) const;
   [[nodiscard]] bool add_tombstone(Time now, TopicRecord* record, Active active, Effects& fx);
+  // directory_standing.cpp
+  // How a declaration compares with the known one of its topic, before their ages count.
+  enum class Standing : std::uint8_t { equal, replaces, obsolete };
+  // `statements` begin with a genesis. `from` is null for this peer's own.
+  [[nodiscard]] Standing standing_of(Bytes statements, TopicTag topic, const LinkInfo* from) const;
+  [[nodiscard]] std::optional<bool> is_of_today(Bytes statements) const;
+
   // directory_merge.cpp
-  Merge merge_genesis(const wire::StatementView& statement, TopicTag topic);
+  Merge merge_genesis(const wire::StatementView& statement, TopicTag topic, Standing standing);
   Merge merge_contact(TopicRecord& record, const wire::StatementView& statement, bool is_verified = false);
   Merge merge_tombstone(TopicRecord& record, const wire::StatementView& statement);
   Merge merge_change(TopicRecord& record, Bytes words);
@@ -247,7 +261,9 @@ class Directory {
   Time young_until_ = never;
   std::uint64_t removals_forgotten_us_ = 0;  // the newest removal of a declaration that was dropped
   std::map<LinkId, DirectoryCheck> checks_;
-  std::pair<std::string, std::uint64_t> first_number_;
+  RestoredTopic restored_;
+  NodeTest names_storage_node_;
+  bool has_refused_declaration_ = false;
   bool is_catching_up_ = false;
   bool nodes_absent_ = false;
   bool compared_ = false, exchanged_ = false;

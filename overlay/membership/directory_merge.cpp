@@ -9,6 +9,7 @@
 #include "overlay/membership/replica_history.hpp"
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/wire/contract.hpp"
+#include "overlay/wire/precedence.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
@@ -43,7 +44,8 @@ void shrink_if_removed(TopicRecord& record) {
 
 }  // namespace
 
-Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, TopicTag topic) {
+Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, TopicTag topic,
+                                          Standing standing) {
   auto fresh = decode_genesis(*self_.crypto, statement);
   if (!fresh || fresh->tag != topic) return Merge::refused;
   TopicRecord* known = at(topic);
@@ -51,7 +53,8 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   if (known && known->id != fresh->id)
     return Merge::refused;  // two names made to share a tag: the first stays
   // 120: the record that arrived first stays
-  if (known && (!genesis_wins(*fresh, *known) || BOATO_MUTANT(120))) return Merge::same;
+  const bool replaces = standing == Standing::replaces;
+  if (known && ((!replaces && !genesis_wins(*fresh, *known)) || BOATO_MUTANT(120))) return Merge::same;
   if (!holds(self_, statement)) return Merge::forged;
   greatest_created_ = std::max(greatest_created_, fresh->created_us);
   if (!fresh->implicit) note_declaration(topic);
@@ -66,14 +69,17 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   const bool was_alive = known->alive();
   --count_of(known->creator);
   ++count_of(fresh->creator);
-  if (known->removed_scope >= fresh->scope()) {
+  // The removal, the contacts and the extensions of a replaced declaration belong to another overlay.
+  if (!replaces && known->removed_scope >= fresh->scope()) {
     fresh->tombstone = std::move(known->tombstone);
     fresh->removed_us = known->removed_us;
     fresh->removed_scope = known->removed_scope;
   }
-  fresh->contacts = std::move(known->contacts);
-  fresh->farewells = std::move(known->farewells);
-  fresh->extensions = std::move(known->extensions);
+  if (!replaces) {
+    fresh->contacts = std::move(known->contacts);
+    fresh->farewells = std::move(known->farewells);
+    fresh->extensions = std::move(known->extensions);
+  }
   fresh->version = known->version;
   fresh->counted = known->counted;
   *known = std::move(*fresh);
@@ -93,8 +99,8 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
   if (statement.type != wire::StatementType::roster_entry || statement.whole.size() > contact_bytes_max ||
       !wire::decode_record(statement.body, entry) || entry.topic != record.id)
     return Merge::refused;
-  const auto age = std::tie(statement.incarnation, statement.version);
-  const auto age_of = [](const TopicContact& c) { return std::tie(c.incarnation, c.version); };
+  const auto age = wire::precedence(statement.incarnation, statement.version);
+  const auto age_of = [](const TopicContact& c) { return wire::precedence(c.incarnation, c.version); };
   for (const auto* list : {&record.contacts, &record.farewells})
     for (const TopicContact& c : *list) {
       if (c.peer != statement.issuer) continue;
@@ -109,8 +115,7 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
         return Merge::same;
     }
   const auto newer = [&](const TopicContact& c) {
-    return std::tie(c.incarnation, c.version, c.peer) >
-           std::tie(statement.incarnation, statement.version, statement.issuer);
+    return std::pair{age_of(c), c.peer} > std::pair{age, statement.issuer};
   };
   const bool leaving = (entry.flags & wire::flag_leaving) != 0;
   auto& list = leaving ? record.farewells : record.contacts;

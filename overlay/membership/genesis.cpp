@@ -2,6 +2,7 @@
 #include "overlay/membership/genesis.hpp"
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/base/identity_mutants.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/contract.hpp"
@@ -41,6 +42,8 @@ bool decode_extended(Bytes body, wire::ExtendedGenesis genesis, TopicRecord& rec
     genesis.hold ^= wire::hold_with_first_number;
     record.first_number = continued.first_number;
   }
+  if (wire::RestoredGenesis restored; wire::decode_record(body, restored))
+    record.succeeds = restored.succeeds;
   if (genesis.note.size() > genesis.note_bytes) return false;
   record.later_contract |= Hold{genesis.hold} > Hold::checkpoint || genesis.note_bytes > wire::note_bytes_max;
   if (record.later_contract) return true;
@@ -68,7 +71,8 @@ Bytes encode_genesis(const GenesisDraft& draft, std::span<std::byte> buffer) {
   const wire::DeclaredGenesis genesis{draft.name,   contract,         draft.life,
                                       legacy_rank,  draft.nonce,      replicas,
                                       incarnations, draft.created_us, draft.contract->min_replicas};
-  const bool extended = wire::is_extended(*draft.contract) || draft.first_number > 1;
+  const bool extended =
+      wire::is_extended(*draft.contract) || draft.first_number > 1 || draft.succeeds != TopicTag{};
   if (draft.replicas.addresses.empty() && !extended)
     return buffer.first(*wire::encode_record(genesis, buffer));
   wire::LocatedGenesis located{genesis};
@@ -78,9 +82,12 @@ Bytes encode_genesis(const GenesisDraft& draft, std::span<std::byte> buffer) {
   wire::ExtendedGenesis noted{located, static_cast<std::uint8_t>(draft.contract->hold),
                               static_cast<std::uint32_t>(note.size()),
                               bytes(note.substr(0, wire::genesis_note_bytes_max))};
-  if (draft.first_number == 1) return buffer.first(*wire::encode_record(noted, buffer));
-  noted.hold |= wire::hold_with_first_number;
-  return buffer.first(*wire::encode_record(wire::ContinuedGenesis{noted, draft.first_number}, buffer));
+  if (draft.first_number > 1) noted.hold |= wire::hold_with_first_number;
+  const wire::ContinuedGenesis continued{noted, draft.first_number};
+  if (draft.succeeds != TopicTag{})
+    return buffer.first(*wire::encode_record(wire::RestoredGenesis{continued, draft.succeeds}, buffer));
+  return buffer.first(draft.first_number > 1 ? *wire::encode_record(continued, buffer)
+                                             : *wire::encode_record(noted, buffer));
 }
 
 std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::StatementView& statement) {
@@ -122,6 +129,9 @@ std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto, const wire::St
 
 bool genesis_wins(const TopicRecord& a, const TopicRecord& b) {
   if (a.scope() != b.scope()) return a.scope() > b.scope();
+  if ((a.is_restored() || b.is_restored()) && !BOATO_MUTANT(mutant::remembered_declaration_wins))
+    return std::tuple{a.is_restored(), a.created_us, a.genesis_hash} >
+           std::tuple{b.is_restored(), b.created_us, b.genesis_hash};
   return std::tie(a.created_us, a.genesis_hash) < std::tie(b.created_us, b.genesis_hash);
 }
 

@@ -29,6 +29,7 @@ struct GenesisDraft {
   const TopicRecord* replaces = nullptr;  // an implicit topic with the same id
   FirstReplicas replicas{};
   std::uint64_t first_number = 1;
+  TopicTag succeeds{};
 };
 
 // Returns the statement body, which lies in `buffer`.
@@ -36,8 +37,9 @@ struct GenesisDraft {
 // Returns null if the statement is malformed. The signature is not checked.
 [[nodiscard]] std::unique_ptr<TopicRecord> decode_genesis(const Crypto& crypto,
                                                           const wire::StatementView& statement);
-// A declaration beats an implicit topic, and one with replicas beats one without. Otherwise the older record
-// wins, and then the smaller hash.
+// A declaration beats an implicit topic, and one with replicas beats one without. A restored topic beats the
+// one that it succeeds, which may be an earlier restore. Otherwise the older record wins, and then the
+// smaller hash.
 [[nodiscard]] bool genesis_wins(const TopicRecord& a, const TopicRecord& b);
 
 }  // namespace boato

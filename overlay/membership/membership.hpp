@@ -26,8 +26,8 @@ class Membership {
   void on_start(Time now, std::span<const Address> seeds, Effects& fx);
   // Peers of an earlier run are dialled like seeds, but a peer that reaches none of them still counts as
   // joined.
-  void add_remembered(Time now, std::span<const Address> peers) { seeds_.add_remembered(now, peers); }
-  void add_seeds(Time now, std::span<const Address> seeds, Effects&) { seeds_.add_configured(now, seeds); }
+  void add_remembered(Time now, std::span<const RememberedPeer> peers) { seeds_.add_remembered(now, peers); }
+  void add_seeds(Time now, std::span<const Address> seeds, Effects&) { seeds_.add_resolved(now, seeds); }
   void remove_seed(const Address& address) { seeds_.remove(address); }
   // The peer has announced itself on the local segment.
   void on_discovered(Time now, const wire::PeerSample& sample, Effects& fx);
@@ -74,8 +74,11 @@ class Membership {
   // A frame with events has arrived. The link's last_work must still be that of the previous frame.
   void on_work(Time now, const LinkInfo& link) { monitor_.on_work(now, link); }
 
-  // This peer has a neighbour, or it was started without seeds.
-  [[nodiscard]] bool joined() const { return active_.joined(); }
+  // This peer has a neighbour, was started without seeds, or is the last node.
+  [[nodiscard]] bool joined() const { return active_.joined() || is_last_node_; }
+  // All other nodes have stopped or left in order, so nobody is missing.
+  void set_last_node(bool is_last) { is_last_node_ = is_last; }
+  [[nodiscard]] bool is_last_node() const { return is_last_node_; }
   [[nodiscard]] bool has_seeds() const { return seeds_.has_configured(); }
   // This peer has seeds, and has never had a link to one of them.
   [[nodiscard]] bool awaits_seed() const { return has_seeds() && !seeds_.has_met_one(); }
@@ -116,6 +119,7 @@ class Membership {
                            edges_,   splicer_, join_,    healer_,       monitor_};
   bool started_ = false;
   bool leaving_ = false;
+  bool is_last_node_ = false;
 };
 
 }  // namespace boato

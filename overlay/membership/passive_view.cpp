@@ -35,6 +35,9 @@ void PassiveView::learn(Time now, std::span<const wire::PeerSample> samples) {
 
 void PassiveView::observe(Time now, const LinkInfo& link) {
   lost_.remove(link.peer);
+  // A link shows which process runs now, even if an earlier one had a higher incarnation.
+  if (const KnownPeer* known = known_.find(link.peer); known && known->incarnation > link.incarnation)
+    known_.remove(link.peer);
   learn(now, sample_of(link));
 }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/membership/redialer.hpp"
 
+#include "overlay/base/identity_mutants.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -21,6 +23,11 @@ constexpr std::ptrdiff_t redials_parallel_max = 4;
 
 bool leads_to(const LinkInfo& link, const Address& address) {
   return (link.dialed && link.remote == address) || std::ranges::count(link.addresses, address) > 0;
+}
+
+PeerId Redialer::Entry::expected() const {
+  return target == Target::seed || BOATO_MUTANT(mutant::remembered_address_admits_strangers) ? PeerId{}
+                                                                                             : peer;
 }
 
 void Redialer::watch(Time now, Target target, const PeerId& peer, const wire::AddressList& addresses) {
@@ -53,9 +60,10 @@ bool Redialer::on_link_up(const LinkInfo& link) {
 }
 
 void Redialer::on_dial_failed(const DialWish& dial) {
-  if (dial.peer != PeerId{} || dial.addresses.empty()) return;
+  if (dial.addresses.empty()) return;
   for (Entry& entry : entries_)
-    if (entry.addresses[0] == dial.addresses[0]) entry.dialing_until = Time{};
+    if (entry.expected() == dial.peer && entry.addresses[0] == dial.addresses[0])
+      entry.dialing_until = Time{};
 }
 
 // A dial to a silent host holds one of the dialer's few places. Ordinary neighbours get only one of them.
@@ -84,6 +92,7 @@ void Redialer::on_deadline(Time now, Effects& fx) {
   if (next == entries_.end()) return;
 
   DialWish wish;
+  wish.peer = next->expected();
   wish.addresses = next->addresses;
   wish.paced = true;
   fx.dial(wish);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Dials the addresses of seeds that are down and of neighbours that have departed. A restarted peer may have
-// a new identity and know nobody, so these dials accept whichever peer answers.
+// Dials the addresses of seeds that are down and of neighbours that have departed. The dial of a seed accepts
+// whichever peer answers. That of a neighbour accepts only the neighbour, because its address may now belong
+// to another overlay.
 #pragma once
 
 #include "overlay/effects/effects.hpp"
@@ -37,6 +38,9 @@ class Redialer {
     Time due{};
     Time dialing_until{};  // zero: no dial is under way
     std::uint32_t attempts = 0;
+
+    // Zero: whichever peer answers.
+    [[nodiscard]] PeerId expected() const;
   };
 
   [[nodiscard]] Time due_at(const Entry& entry) const;

@@ -2,6 +2,7 @@
 #include "overlay/membership/seed_dialer.hpp"
 
 #include "overlay/base/check.hpp"
+#include "overlay/base/identity_mutants.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -16,17 +17,26 @@ void SeedDialer::start(Time now, std::span<const Address> addresses) {
 void SeedDialer::add_configured(Time now, std::span<const Address> addresses) {
   if (std::ranges::any_of(addresses, [&](const Address& a) { return !is_own(a); })) has_configured_ = true;
   if (has_configured_) active_.set_seedless(false);
-  add_remembered(now, addresses);
+  std::vector<RememberedPeer> unknown;
+  for (const Address& address : addresses) unknown.push_back({{}, address});
+  add_remembered(now, unknown);
   for (Seed& seed : seeds_)
     if (std::ranges::count(addresses, seed.address) > 0) seed.configured = true;
 }
 
-void SeedDialer::add_remembered(Time now, std::span<const Address> addresses) {
+void SeedDialer::add_resolved(Time now, std::span<const Address> addresses) {
+  const std::vector<Seed> before = seeds_;
+  add_configured(now, addresses);
+  for (std::size_t i = 0; i < seeds_.size() && !active_.empty(); ++i)
+    if (seeds_[i].configured && (i >= before.size() || !before[i].configured)) mark_down(now, seeds_[i]);
+}
+
+void SeedDialer::add_remembered(Time now, std::span<const RememberedPeer> peers) {
   const bool was_empty = seeds_.empty();
-  for (const Address& address : addresses) {
+  for (const auto& [id, address] : peers) {
     const bool known = std::ranges::count(seeds_, address, &Seed::address) > 0;
     if (!known && !is_own(address) && seeds_.size() < context_.config.seeds_max)
-      seeds_.push_back({address, {}});
+      seeds_.push_back({address, BOATO_MUTANT(mutant::remembered_address_admits_strangers) ? PeerId{} : id});
   }
   if (seeds_.empty()) return;
   if (was_empty) next_seed_ = context_.rng().below(seeds_.size());
@@ -106,7 +116,8 @@ void SeedDialer::on_dial_failed(Time now, const DialWish& dial) {
     if (by_identity ? seed.peer != dial.peer : std::ranges::count(dial.addresses, seed.address) == 0)
       continue;
     mark_down(now, seed);
-    if (by_identity) seed.peer = PeerId{};  // Another peer may have taken over the address.
+    if (by_identity && seed.configured)
+      seed.peer = PeerId{};  // Another peer may have taken over the address.
   }
   redialer_.on_dial_failed(dial);
 }

@@ -5,6 +5,7 @@
 #include "overlay/membership/active_view.hpp"
 #include "overlay/membership/mass_failure_detector.hpp"
 #include "overlay/membership/redialer.hpp"
+#include "overlay/membership/remembered_peer.hpp"
 
 #include <span>
 #include <vector>
@@ -24,8 +25,10 @@ class SeedDialer {
       : context_{context}, active_{active}, mass_failure_{mass_failure} {}
 
   void start(Time now, std::span<const Address> addresses);
-  void add_configured(Time now, std::span<const Address> addresses);
-  void add_remembered(Time now, std::span<const Address> addresses);
+  // The addresses of the seeds' names have changed. A new one may belong to a part of the overlay that has
+  // started while the name was incomplete, so it is dialled even if this peer has enough neighbours.
+  void add_resolved(Time now, std::span<const Address> addresses);
+  void add_remembered(Time now, std::span<const RememberedPeer> peers);
   void remove(const Address& address);
   [[nodiscard]] bool empty() const { return seeds_.empty(); }
   [[nodiscard]] bool has_configured() const { return has_configured_; }
@@ -58,10 +61,12 @@ class SeedDialer {
     bool configured = false;  // False for a peer that is only remembered from an earlier run.
 
     [[nodiscard]] bool matches(const LinkInfo& link) const {
-      return peer == link.peer || leads_to(link, address);
+      return peer == link.peer || (admits_strangers() && leads_to(link, address));
     }
+    [[nodiscard]] bool admits_strangers() const { return configured || peer == PeerId{}; }
   };
 
+  void add_configured(Time now, std::span<const Address> addresses);
   [[nodiscard]] bool is_own(const Address& address) const;
   void mark_down(Time now, Seed& seed);
 

@@ -72,6 +72,7 @@ struct TopicRecord {
   TopicTag tag;
   std::uint64_t life = 0;
   std::uint64_t first_number = 1;  // of its total order; a restored topic may begin later
+  TopicTag succeeds;               // the topic in the backup from which this one was restored, or zero
   std::string name;
   Contract contract;                             // in force
   std::unique_ptr<const ContractUpdate> update;  // null: it is the declared one
@@ -97,6 +98,7 @@ struct TopicRecord {
   std::uint64_t version = 0;          // hash of all statements: differs whenever the record does
   std::size_t counted = 0;            // bytes() as the directory's total has it
 
+  [[nodiscard]] bool is_restored() const { return succeeds != TopicTag{}; }
   [[nodiscard]] bool alive() const { return tombstone.empty(); }
   // The narrowest tombstone that deletes this genesis.
   [[nodiscard]] RemovalScope scope() const {

@@ -29,6 +29,7 @@ DeliveryQueue::DeliveryQueue(const FifoConfig& config, const Outlet& outlet, con
 }
 
 bool DeliveryQueue::on_batch(Time now, const Arrival& arrival, std::span<const SeqRange> fresh, Effects& fx) {
+  if (FifoOrder* fifo = std::get_if<FifoOrder>(&policy_)) predecessors_.on_batch(now, arrival, *fifo, fx);
   return std::visit(
       [&](auto& policy) {
         if constexpr (numbered<decltype(policy)>)
@@ -75,6 +76,7 @@ void DeliveryQueue::advance(StreamIndex stream, const StreamKey& key, Seq fronti
 }
 
 void DeliveryQueue::forget(StreamIndex stream) {
+  predecessors_.forget(stream);
   std::visit(
       [&](auto& policy) {
         if constexpr (ordered<decltype(policy)>) policy.forget(stream);
@@ -96,6 +98,7 @@ bool DeliveryQueue::spilled() const {
 }
 
 void DeliveryQueue::refill(TopicSlot topic, const EventCache& cache, Effects& fx) {
+  if (FifoOrder* fifo = std::get_if<FifoOrder>(&policy_)) predecessors_.release(*fifo, fx);
   std::visit(
       [&](auto& policy) {
         if constexpr (ordered<decltype(policy)> && !numbered<decltype(policy)>)
@@ -143,6 +146,7 @@ void DeliveryQueue::refill(Policy& policy, TopicSlot topic, const EventCache& ca
 }
 
 void DeliveryQueue::on_deadline(Time now, Effects& fx) {
+  if (FifoOrder* fifo = std::get_if<FifoOrder>(&policy_)) predecessors_.on_deadline(now, *fifo, fx);
   std::visit(
       [&](auto& policy) {
         if constexpr (ordered<decltype(policy)>) policy.on_deadline(now, fx);
@@ -152,8 +156,9 @@ void DeliveryQueue::on_deadline(Time now, Effects& fx) {
 
 Time DeliveryQueue::next_deadline() const {
   return std::visit(
-      [](const auto& policy) {
-        if constexpr (ordered<decltype(policy)>) return policy.next_deadline();
+      [&](const auto& policy) {
+        if constexpr (ordered<decltype(policy)>)
+          return std::min(policy.next_deadline(), predecessors_.next_deadline());
         return never;
       },
       policy_);

@@ -7,6 +7,7 @@
 
 #include "overlay/order/causal.hpp"
 #include "overlay/order/fifo.hpp"
+#include "overlay/order/predecessor_gate.hpp"
 #include "overlay/order/total.hpp"
 #include "overlay/stream/event_cache.hpp"
 #include "overlay/stream/stream_set.hpp"
@@ -80,6 +81,7 @@ class DeliveryQueue {
   Outlet outlet_;
   const StreamSet& streams_;
   std::variant<NoOrder, FifoOrder, CausalOrder, TotalOrder> policy_;
+  PredecessorGate predecessors_{streams_};  // for FifoOrder
 };
 
 }  // namespace boato

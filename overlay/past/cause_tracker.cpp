@@ -1,12 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/past/cause_tracker.hpp"
 
+#include "overlay/base/identity_mutants.hpp"
 #include "overlay/base/mutant.hpp"
 
 namespace boato {
 
+// A quorum had stored the predecessor before this stream was sent, so the reader may ask for all of it.
+// Only an earlier stream of the same publisher counts, which rules out cycles.
+bool CauseTracker::awaits_predecessor(Time now, ReadPosition& position, const EventRef& batch) {
+  const auto cause = reader_.is_bounded ? std::nullopt : wire::predecessor_of(batch.bytes());
+  ReadPosition* earlier = cause ? positions_.find(cause->stream) : nullptr;
+  if (!cause || is_met(now, *cause) || BOATO_MUTANT(mutant::predecessor_ignored) ||
+      (earlier && (earlier->key.publisher != position.key.publisher || earlier->key >= position.key))) {
+    end_wait(now, position);
+    return false;
+  }
+  if (earlier) positions_.request(now, *earlier, cause->seq);
+  position.awaited = cause;
+  waiting_.insert(position.tag);
+  reader_.wake(now + ReaderState::poll_interval);
+  return true;
+}
+
 bool CauseTracker::must_wait(Time now, ReadPosition& position, const EventRef& batch) {
-  if (!reader_.causal) return false;
+  if (!reader_.causal) return awaits_predecessor(now, position, batch);
   if (position.awaited && !is_met(now, *position.awaited)) return true;
   end_wait(now, position);
   wire::CausesReader causes{wire::causes_of(batch.bytes())};
@@ -57,6 +75,8 @@ bool CauseTracker::is_met(Time now, const wire::Cause& cause) {
            skipped_.contains({cause.stream, cause.seq});
   }
   if (reader_.is_bounded) return true;  // The subscription has had all other streams.
+  if (!reader_.causal)
+    return reader_.is_listed;  // The predecessor has expired, or a restore has left it behind.
   if (unknown_.size() >= reader_.config.streams_max && !unknown_.contains(cause.stream)) {
     has_unreported_loss_ = true;
     return true;
@@ -100,7 +120,11 @@ void CauseTracker::skip_lost(Time now, Effects& fx) {
   if (waiting_.empty()) return;
   for (const auto& [key, waiter] : positions_.all()) {
     if (!waiter.awaited) continue;
-    const bool is_free = is_met(now, *waiter.awaited);
+    // A predecessor that was unknown is examined again once the replicas have listed it.
+    const ReadPosition* earlier = reader_.causal ? nullptr : positions_.find(waiter.awaited->stream);
+    const bool is_free = is_met(now, *waiter.awaited) ||
+                         (earlier && (earlier->wanted < waiter.awaited->seq || earlier->key >= key));
+    if (!is_free && !reader_.causal) continue;
     if (!is_free && !is_unsatisfiable(now, waiter)) continue;
     unblocked_.push_back(waiter.tag);
     if (is_free) continue;

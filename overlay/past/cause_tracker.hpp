@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Decides whether a batch of a causal history must wait for its causes. In other topics, nothing waits.
+// Decides whether a batch of a causal history must wait for its causes. In other topics, only the
+// first batch of an outbox's stream waits, for the stream before it.
 #pragma once
 
 #include "overlay/past/read_positions.hpp"
@@ -19,7 +20,7 @@ class CauseTracker {
   [[nodiscard]] bool must_wait(Time now, ReadPosition& position, const EventRef& batch);
   void end_wait(Time now, ReadPosition& position);
   void on_advanced(const ReadPosition& position) {
-    if (reader_.causal) unblocked_.push_back(position.tag);
+    if (reader_.causal || !waiting_.empty()) unblocked_.push_back(position.tag);
   }
   // A stream whose next batch may have become deliverable, or null.
   [[nodiscard]] ReadPosition* next_unblocked();
@@ -39,6 +40,7 @@ class CauseTracker {
   };
 
   [[nodiscard]] bool is_met(Time now, const wire::Cause& cause);
+  [[nodiscard]] bool awaits_predecessor(Time now, ReadPosition& position, const EventRef& batch);
   [[nodiscard]] bool is_lost(Time now, const wire::Cause& cause) const;
   [[nodiscard]] bool is_unsatisfiable(Time now, const ReadPosition& waiter);
   [[nodiscard]] bool has_skipped_cause(const ReadPosition& position) const;

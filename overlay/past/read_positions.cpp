@@ -59,7 +59,7 @@ ReadPosition* ReadPositions::add(Time now, const StreamKey& key, Seq start) {
   if (reader_.starts_now() && is_unlisted(fresh.tag)) start = std::max(start, unlisted_.at(fresh.tag).upto);
   fresh.start = fresh.done = fresh.wanted = fresh.known = start;
   ReadPosition& position = positions_.emplace(key, fresh).first->second;
-  if (reader_.causal) by_tag_.emplace(position.tag, &position);
+  by_tag_.emplace(position.tag, &position);
   take_unlisted(now, position);
   return &position;
 }

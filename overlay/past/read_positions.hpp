@@ -52,7 +52,6 @@ class ReadPositions {
   [[nodiscard]] std::size_t forget_unlisted(Time now);
 
   [[nodiscard]] ReadPosition* find(const StreamKey& key);
-  // Only the reader of a causal topic can find a stream by its tag.
   [[nodiscard]] ReadPosition* find(StreamTag tag);
   // Null: there is no room for another stream.
   ReadPosition* add(Time now, const StreamKey& key, Seq start = {});

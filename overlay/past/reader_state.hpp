@@ -38,6 +38,7 @@ struct ReaderState : ReaderContext {
   Rng rng;
   bool has_begun = false;
   bool has_room = true;
+  bool is_listed = false;  // A quorum of the replicas has named its streams.
   bool is_live = false;
   bool is_resumed = false;  // The owner has set the positions, so `start` does not apply.
   bool is_bounded = false;  // It reads fixed spans, and no other stream.

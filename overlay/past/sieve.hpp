@@ -9,6 +9,7 @@
 #include "overlay/interest/batch_reader.hpp"
 #include "overlay/interest/predicate.hpp"
 #include "overlay/stream/stream_key.hpp"
+#include "overlay/wire/causes.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -29,7 +30,8 @@ class Sieve {
   [[nodiscard]] std::optional<std::vector<SeqRange>> wanted(const EventRef& bytes) {
     if (!predicate_) return std::nullopt;
     const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);
-    if (!batch) return std::nullopt;
+    // The reader must see which stream comes before this one.
+    if (!batch || wire::predecessor_of(bytes.bytes())) return std::nullopt;
     const std::uint64_t cost = std::uint64_t{predicate_->cost()} * batch->count;
     if (cost > left_ns_) return std::nullopt;
     left_ns_ -= cost;

@@ -57,6 +57,7 @@ void StartResolver::on_answer(Time now, std::size_t replica, std::span<const Str
     queries_[replica].is_answered = true;
   merge(now, fx);
   had_quorum_ = had_quorum_ || has_quorum();
+  reader_.is_listed = had_quorum_;
   add_postponed(now);
   reader_.wake(now);
 }

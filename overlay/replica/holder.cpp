@@ -348,7 +348,7 @@ void Holder::tell(Effects& fx) {
   std::erase_if(news_, [&](StreamTag tag) {
     KeptStream& kept = *kept_.find(tag);
     kept.told = true;
-    return !context_.links.find(kept.key.publisher);
+    return !context_.links.find(kept.key.publisher) || repeats_.withholds(tag);
   });
   std::ranges::sort(news_, {}, [&](StreamTag tag) { return kept_.find(tag)->key; });
   std::array<std::byte, held_room> room;
@@ -374,8 +374,12 @@ void Holder::tell(Effects& fx) {
   news_.clear();
 }
 
+// A publisher of an earlier release may have the incarnation of another run, so it must send its events
+// first.
 void Holder::on_link_up(const LinkInfo& link) {
-  kept_.each_of(link.peer, [this](KeptStream& kept) { note(kept); });
+  kept_.each_of(link.peer, [&](KeptStream& kept) {
+    if ((link.flags & wire::flag_ranks) != 0 || kept.key.incarnation != link.incarnation) note(kept);
+  });
 }
 
 // --- reading

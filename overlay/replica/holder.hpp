@@ -13,6 +13,7 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/replica/config.hpp"
 #include "overlay/replica/journal.hpp"
+#include "overlay/replica/repeat_check.hpp"
 #include "overlay/replica/stored.hpp"
 #include "overlay/stream/divider.hpp"
 #include "overlay/stream/event_cache.hpp"
@@ -168,6 +169,12 @@ class Holder {
   void on_read(LinkId link) { std::erase(reading_, link); }
   void on_link_down(LinkId link) { std::erase(reading_, link); }
 
+  [[nodiscard]] RepeatCheck& repeats() { return repeats_; }
+  // The stream's publisher hears again how far it is stored.
+  void acknowledge_again(StreamTag tag) {
+    if (KeptStream* kept = kept_.find(tag)) note(*kept);
+  }
+
   [[nodiscard]] const KeptStreams& kept() const { return kept_; }
   [[nodiscard]] LogSlot log() const { return log_; }
   [[nodiscard]] Seq stored_upto(StreamTag tag) const;
@@ -185,6 +192,7 @@ class Holder {
   Context context_;
   const LogSlot log_;
   KeptStreams kept_;
+  RepeatCheck repeats_;
   std::vector<Checkpoint> checkpoints_;  // whose numbers are not known, oldest first
   std::vector<LinkId> reading_;
   std::vector<EndedEntry> listing_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/replica/settling.hpp"
 
+#include "overlay/base/identity_mutants.hpp"
 #include "overlay/base/mutant.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/replica_messages.hpp"
@@ -49,8 +50,9 @@ std::uint32_t Settling::holders(Seq last) const {
 
 void Settling::on_held(const PeerId& replica, Seq upto, Effects& fx) {
   const auto voter = set_.index_of(replica);
-  if (!voter || own_.empty()) return;
-  // Nobody holds what was not published yet.
+  // A replica that holds more than was published has the events of another run with this incarnation.
+  if (!voter || own_.empty() || (upto > own_.back().last && !BOATO_MUTANT(mutant::image_repeats_incarnation)))
+    return;
   upto = std::min(upto, own_.back().last);
   const Seq before = std::exchange(held_[*voter], std::max(held_[*voter], upto));
   if (held_[*voter] == before) return;
@@ -123,11 +125,13 @@ std::uint64_t Settling::unsettled() const {
   return settled_ == own_.size() ? 0 : own_.back().last.raw() - own_[settled_].first.raw() + 1;
 }
 
-std::vector<EventRef> Settling::unsettled_batches(SeqRange events) const {
+std::vector<EventRef> Settling::unsettled_batches(SeqRange events,
+                                                  std::optional<std::size_t> bytes_max) const {
   std::vector<EventRef> batches;
   std::size_t bytes = 0;
   for (std::size_t i = settled_;
-       i < own_.size() && own_[i].first <= events.last && bytes < config_.push_bytes / 4; ++i)
+       i < own_.size() && own_[i].first <= events.last && bytes < bytes_max.value_or(config_.push_bytes / 4);
+       ++i)
     if (own_[i].last >= events.first) bytes += batches.emplace_back(own_[i].bytes).size();
   return batches;
 }

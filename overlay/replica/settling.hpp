@@ -62,8 +62,9 @@ class Settling {
   // Events that no quorum holds.
   [[nodiscard]] std::uint64_t unsettled() const;
 
-  // The first unsettled batches with events in this range, up to a quarter of `push_bytes`.
-  [[nodiscard]] std::vector<EventRef> unsettled_batches(SeqRange events) const;
+  // The first unsettled batches with events in this range, up to `bytes_max` or a quarter of `push_bytes`.
+  [[nodiscard]] std::vector<EventRef> unsettled_batches(SeqRange events,
+                                                        std::optional<std::size_t> bytes_max = {}) const;
 
   [[nodiscard]] Time next_deadline() const { return due_; }
   void on_deadline(Time now, Effects& fx);

@@ -54,7 +54,7 @@ ResponderSurvey::Candidate* ResponderSurvey::learn(Bytes statement) {
   if (!wire::parse_statement(statement, entry)) return nullptr;
   if (candidates_.size() >= survey_candidates_max && !candidates_.contains(entry.issuer)) return nullptr;
   Candidate& candidate = candidates_[entry.issuer];
-  if (const std::pair version{entry.incarnation, entry.version}; candidate.version < version) {
+  if (const auto version = wire::precedence(entry.incarnation, entry.version); candidate.version < version) {
     candidate.version = version;
     candidate.statement.assign(entry.whole.begin(), entry.whole.end());
     candidate.done = 0;  // it may have restarted, or got a responder
@@ -80,7 +80,7 @@ void ResponderSurvey::read_directory(Time now) {
   for (const TopicContact& left : record->farewells)
     if (const auto at = candidates_.find(left.peer);
         at != candidates_.end() && left.peer != core_.self().id &&
-        at->second.version < std::pair{left.incarnation, left.version}) {
+        at->second.version < wire::precedence(left.incarnation, left.version)) {
       changed_ |= !at->second.offers.empty();
       candidates_.erase(at);
     }

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "overlay/request/direct_outbox.hpp"
+#include "overlay/wire/precedence.hpp"
 #include "overlay/wire/request_messages.hpp"
 
 #include <cstdint>
@@ -59,7 +60,7 @@ class ResponderSurvey {
   };
   struct Candidate {
     std::vector<std::byte> statement;  // its roster entry, for dialling
-    std::pair<Incarnation, std::uint64_t> version{};
+    wire::Precedence version{};
     bool contact = false;     // in the directory record
     bool listed = false;      // in the roster with `roster_digest_`
     std::uint64_t named = 0;  // the last round in which an answer named it

@@ -32,14 +32,22 @@ void LocalMember::leave(Time now, Effects& fx) {
 }
 
 // Only this peer speaks for itself. A newer entry of its current incarnation was lost with its state, or it
-// ended an earlier membership. The other members would prefer that entry, so it must be replaced.
+// ended an earlier membership. One of another incarnation is from a run that the data folder does not
+// remember. The other members would prefer that entry, so it must be replaced.
 bool LocalMember::supersede(Time now, std::span<const RecordRef> received, Effects& fx) {
   bool outdated = false;
   for (const RecordRef& entry : received) {
-    if (entry->id != ctx_.self.id) continue;
-    outdated |=
-        entry->incarnation == ctx_.self.incarnation && entry->entry_version() > record_->entry_version();
-    if (outdated) version_ = std::max(version_, entry->version);
+    if (entry->id != ctx_.self.id || entry->entry_version() <= record_->entry_version()) continue;
+    if (entry->incarnation == ctx_.self.incarnation) {
+      version_ = std::max(version_, entry->version);
+    } else {
+      if (rises_ == wire::rises_max) continue;
+      ++rises_;
+      const wire::Precedence other = entry->entry_version().precedence();
+      version_ = std::max(version_, wire::version_level_with(other));
+      fx.tell({TopicNotice::Kind::outranked, ctx_.tag, {}, other.rank.raw(), {}});
+    }
+    outdated = true;
   }
   if (!outdated || version_ == std::numeric_limits<std::uint64_t>::max()) return false;
   renew(now);

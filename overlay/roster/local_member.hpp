@@ -61,6 +61,7 @@ class LocalMember {
   wire::Resumption resumption_;
   bool replica_ = false, parent_ = false, polls_ = false;
   std::uint64_t version_ = 0;
+  unsigned rises_ = 0;  // above entries of other incarnations
   Time refresh_at_ = never;
 };
 

@@ -5,6 +5,7 @@
 
 #include "overlay/base/strong.hpp"
 #include "overlay/wire/fields.hpp"
+#include "overlay/wire/precedence.hpp"
 #include "overlay/wire/site.hpp"
 
 #include <cstddef>
@@ -22,7 +23,12 @@ inline constexpr std::string_view interest_everything = "true", interest_nothing
 struct EntryVersion {
   Incarnation incarnation;
   std::uint64_t version = 0;
-  auto operator<=>(const EntryVersion&) const = default;
+
+  [[nodiscard]] wire::Precedence precedence() const { return wire::precedence(incarnation, version); }
+  std::strong_ordering operator<=>(const EntryVersion& other) const {
+    return precedence() <=> other.precedence();
+  }
+  bool operator==(const EntryVersion&) const = default;
 };
 
 // Immutable once made; made by RecordPool alone, which puts the statement behind it into the same block. The

@@ -23,6 +23,9 @@ enum class Rotation : std::uint8_t {
   return names[static_cast<std::size_t>(rotation)];
 }
 
+// A voter of release 0.4.0 or an earlier one remembers so many streams of each publisher.
+inline constexpr std::size_t starts_of_earlier_voters = 16;
+
 struct SequencerConfig {
   // The log is on disk: a voter says only what is synced, and remembers it when it starts again.
   bool disk = false;
@@ -44,9 +47,7 @@ struct SequencerConfig {
   std::size_t page_bytes = std::size_t{32} << 10;    // of entries in one message
   std::uint64_t log_entries = 65536;                 // kept for voters that are behind; x 80 B = 5 MiB
   std::size_t journal_bytes = std::size_t{1} << 20;  // disk: then the log's state stands for what came before
-  // Of each publisher the log remembers so many of its last starts; events of older ones get no number any
-  // more. The same at all voters, since it decides what the log may hold.
-  std::size_t starts_max = 16;
+  std::size_t starts_max = starts_of_earlier_voters;  // see OrderLog::limit_starts
   // Replicas refuse the events of further streams. Each takes 150 B.
   std::size_t streams_max = 16384;
   std::size_t disk_streams_max = 131'072;  // It applies on disk, if all voters have wire::flag_indexes.

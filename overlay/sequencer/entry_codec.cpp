@@ -2,9 +2,11 @@
 #include "overlay/sequencer/entry_codec.hpp"
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/sequencer/config.hpp"
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 namespace boato {
 namespace {
@@ -155,9 +157,47 @@ bool EntryReader::read(Bytes packed) {
   return true;
 }
 
+namespace {
+
+using StreamRows = std::vector<std::pair<StreamKey, Seq>>;
+
+// Whether the row is the first of so many of its publisher that release 0.4.0 may have forgotten others.
+bool begins_full_list(const StreamRows& rows, std::size_t at) {
+  const PeerId& publisher = rows[at].first.publisher;
+  const std::size_t last = at + starts_of_earlier_voters - 1;
+  return (at == 0 || rows[at - 1].first.publisher != publisher) && last < rows.size() &&
+         rows[last].first.publisher == publisher;
+}
+
+// A row with incarnation 0 holds the publisher's floor plus one. It also marks a full list as complete.
+StreamRows with_floor_rows(const LogState& state) {
+  std::map<PeerId, Incarnation> floors;
+  for (std::size_t at = 0; at < state.streams.size(); ++at)
+    if (begins_full_list(state.streams, at)) floors[state.streams[at].first.publisher] = {};
+  for (const auto& [publisher, floor] : state.floors) floors[publisher] = floor;
+  StreamRows rows = state.streams;
+  for (const auto& [publisher, floor] : floors) rows.push_back({{publisher, {}}, Seq{floor.raw() + 1}});
+  std::ranges::sort(rows);
+  return rows;
+}
+
+void take_floor_rows(LogState& state) {
+  for (std::size_t at = 0; at < state.streams.size(); ++at) {
+    const auto& [key, value] = state.streams[at];
+    if (key.incarnation != Incarnation{}) {
+      if (begins_full_list(state.streams, at)) state.floors.push_back(key);
+    } else if (value > Seq{1}) {
+      state.floors.push_back({key.publisher, Incarnation{value.raw() - 1}});
+    }
+  }
+  std::erase_if(state.streams, [](const auto& row) { return row.first.incarnation == Incarnation{}; });
+}
+
+}  // namespace
+
 std::vector<std::byte> pack_state(const LogState& state) {
-  std::vector<std::byte> room(96 + seats_bytes_max + (state.streams.size() + 1) * 52 +
-                              state.producers.size() * 33);
+  const StreamRows streams = with_floor_rows(state);
+  std::vector<std::byte> room(96 + seats_bytes_max + (streams.size() + 1) * 52 + state.producers.size() * 33);
   ByteWriter out{room};
   out.varint(state.lsn);
   out.be(state.chain);
@@ -165,8 +205,8 @@ std::vector<std::byte> pack_state(const LogState& state) {
   out.varint(state.number);
   put(out, state.seats);
   const bool has_horizon = state.horizon > Incarnation{};
-  out.varint(state.streams.size() + (has_horizon ? 1 : 0));
-  for (const auto& [key, last] : state.streams) {
+  out.varint(streams.size() + (has_horizon ? 1 : 0));
+  for (const auto& [key, last] : streams) {
     put(out, key);
     out.varint(last.raw());
   }
@@ -208,6 +248,7 @@ std::optional<LogState> read_state(Bytes packed) {
   for (; !state.streams.empty() && state.streams.back().first.publisher == horizon_publisher();
        state.streams.pop_back())
     state.horizon = std::max(state.horizon, state.streams.back().first.incarnation);
+  take_floor_rows(state);
   return state;
 }
 

@@ -52,7 +52,7 @@ void LeadershipToken::number_offers(std::span<const Entry> offers) {
     if (log_.tail() - log_.committed() >= context_.config.window_entries) return;
     const Seq numbered = log_.numbered(run.stream);
     if (numbered != Seq{} && run.first == next(numbered) && run.epoch == log_.epoch() &&
-        !log_.is_over(run.stream))
+        log_.may_number(run.stream))
       log_.append(run);
   }
 }

@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/check.hpp"
+#include "overlay/base/identity_mutants.hpp"
 #include "overlay/base/mix.hpp"
 #include "overlay/base/mutant.hpp"
 
@@ -60,8 +61,8 @@ bool OrderLog::hold(const StreamKey& key, Seq first, Seq upto, std::span<const w
     at = streams_.emplace(key, Stream{std::max(first, Seq{1}), {}, {}}).first;
   }
   if (upto <= at->second.held) return true;
-  at->second.over = is_over(key);
   change(*at, [&](Stream& s) {
+    s.barred = !may_number(key);
     for (const wire::Condition& c : conditions)
       if (c.seq > std::max(s.held, s.numbered) && c.seq <= upto) s.conditions.push_back(c);
     s.held = upto;
@@ -70,7 +71,7 @@ bool OrderLog::hold(const StreamKey& key, Seq first, Seq upto, std::span<const w
   return true;
 }
 
-// The first entry of a stream can end an older stream of its publisher (is_over), so the older ones go first.
+// A publisher's older streams go first, because it published their events earlier.
 OrderLog::Named& OrderLog::oldest_waiting(Named& named) {
   if (named.second.known() || !waits(named.second)) return named;
   auto at = streams_.lower_bound({named.first.publisher, {}});
@@ -159,7 +160,7 @@ bool OrderLog::follows(const Entry& e) const {
   if (e.only_as != 0 && (e.count != 1 || e.group.count != 0)) return false;
   const auto at = streams_.find(e.stream);
   if (at != streams_.end() && at->second.known()) return e.first == next(at->second.numbered);
-  return !is_over(e.stream) && streams_.size() < 4 * capacity_;  // no honest holder makes more
+  return streams_.size() < 4 * capacity_;  // no honest holder makes more
 }
 
 void OrderLog::append(const Entry& e) {
@@ -178,7 +179,7 @@ void OrderLog::append(const Entry& e) {
     next_number_ += s.numbers();
   }
   slots_.push_back(s);
-  if (s.stream && s.before == Seq{}) forget(e.stream.publisher);
+  if (s.stream && s.before == Seq{} && (limits_starts_ || !floors_.empty())) look_again(e.stream.publisher);
   changed_ = std::min(changed_, tail());
   if (e.kind == EntryKind::found || e.kind == EntryKind::seats) {
     seats_.push_back({tail(), e.seats, e.kind == EntryKind::found});
@@ -190,8 +191,6 @@ void OrderLog::append(const Entry& e) {
 void OrderLog::cut(std::uint64_t from) {
   BOATO_CHECK(from > commit_);
   std::vector<PeerId> opened;  // publishers with a start less than before
-  for (; !forgotten_.empty() && forgotten_.back()->second.forgotten >= from; forgotten_.pop_back())
-    forgotten_.back()->second.forgotten = 0;
   while (tail() >= from) {
     const Slot& s = slots_.back();
     if (s.stream)
@@ -214,36 +213,29 @@ void OrderLog::cut(std::uint64_t from) {
   whole_ = std::min(whole_, from - 1);
 }
 
-// Whether the log remembers as many later starts of its publisher as it may, and not this one. A function of
-// the log alone, so all voters agree; and an event that comes late never gets a second number.
 bool OrderLog::is_over(const StreamKey& key) const {
-  std::size_t later = 0;
-  for (auto at = streams_.upper_bound(key); at != streams_.end() && at->first.publisher == key.publisher;
-       ++at)
-    later += at->second.known() ? 1 : 0;
-  const auto own = streams_.find(key);
-  return later >= starts_max_ && (own == streams_.end() || !own->second.known());
+  const auto floor = floors_.find(key.publisher);
+  return floor != floors_.end() && key.incarnation < floor->second && numbered(key) == Seq{};
 }
 
-// Behind an entry that is the first of its stream.
-void OrderLog::forget(const PeerId& publisher) {
-  std::size_t starts = 0;
-  const auto first = streams_.lower_bound({publisher, {}});
-  for (auto at = first; at != streams_.end() && at->first.publisher == publisher; ++at)
-    starts += at->second.known() ? 1 : 0;
-  for (auto at = first; starts > starts_max_; ++at) {
-    if (!at->second.known()) continue;
-    at->second.forgotten = tail();
-    forgotten_.push_back(&*at);
-    --starts;
-  }
-  look_again(publisher);
+bool OrderLog::may_number(const StreamKey& key) const {
+  std::size_t later = 0;
+  for (auto at = streams_.upper_bound(key); (limits_starts_ || BOATO_MUTANT(mutant::starts_stay_limited)) &&
+                                            at != streams_.end() && at->first.publisher == key.publisher;
+       ++at)
+    if (at->second.known() && ++later == starts_max_) return false;
+  return !is_over(key);
+}
+
+void OrderLog::limit_starts(bool is_limited) {
+  limits_starts_ = is_limited;
+  for (Named& named : streams_) change(named, [&](Stream& s) { s.barred = !may_number(named.first); });
 }
 
 void OrderLog::look_again(const PeerId& publisher) {
   for (auto at = streams_.lower_bound({publisher, {}});
        at != streams_.end() && at->first.publisher == publisher; ++at)
-    change(*at, [&, over = is_over(at->first)](Stream& s) { s.over = over; });
+    change(*at, [&](Stream& s) { s.barred = !may_number(at->first); });
 }
 
 // Rule A2's other half: an entry is held only with its payload.
@@ -284,11 +276,13 @@ bool OrderLog::install(const LogState& state) {
   base_.streams.clear();
   base_.producers.clear();
   producers_.install(state.producers);
-  forgotten_.clear();
+  base_.floors.clear();
+  for (const auto& [publisher, floor] : state.floors)
+    floors_[publisher] = std::max(floors_[publisher], floor);
   for (Named& named : streams_)
     change(named, [](Stream& stream) {
       stream.numbered = {};
-      stream.forgotten = stream.named_at = 0;
+      stream.named_at = 0;
     });
   for (const auto& [key, last] : state.streams)
     change(*streams_.emplace(key, Stream{next(last), {}, {}}).first,
@@ -297,8 +291,7 @@ bool OrderLog::install(const LogState& state) {
   horizon_ = std::max(horizon_, state.horizon);
   if (horizon_ > Incarnation{})
     erase_streams([&](const Named& n) { return !n.second.known() && n.first.incarnation <= horizon_; });
-  for (Named& named : streams_)
-    change(named, [over = is_over(named.first)](Stream& stream) { stream.over = over; });
+  limit_starts(limits_starts_);
   seats_.assign(1, Seated{state.lsn, state.seats, true});
   ++seatings_;
   next_number_ = state.number;
@@ -357,13 +350,6 @@ void OrderLog::trim(std::uint64_t entries) {
   base_.epoch = last.epoch;
   slots_.drop_front(drop);
   producers_.trim(base());
-  while (!forgotten_.empty() && forgotten_.front()->second.forgotten <= base()) {
-    Named* named = forgotten_.front();
-    forgotten_.erase(forgotten_.begin());
-    for (std::size_t i = queue_.size(); i > 0; --i)
-      if (queue_[i - 1] == named) queue_.erase(i - 1);
-    streams_.erase(streams_.find(named->first));
-  }
   while (seats_.size() > 1 && seats_[1].lsn <= base()) seats_.erase(seats_.begin());
 }
 
@@ -380,25 +366,23 @@ void OrderLog::erase_streams(const std::function<bool(const Named&)>& unwanted) 
   });
 }
 
-// A publisher goes as a whole, so that voters still agree on which of its streams are over.
+// Under the limit on starts a publisher goes as a whole, so that its streams can still be counted.
 void OrderLog::retire(const std::function<bool(const StreamKey&)>& finished) {
   const auto may_go = [&](const Named& named) {
-    const Stream& s = named.second;
-    return s.named_at <= base() && s.forgotten == 0 && !waits(s) && finished(named.first);
+    return named.second.named_at <= base() && !waits(named.second) && finished(named.first);
   };
-  std::vector<PeerId> publishers;  // sorted
+  std::vector<StreamKey> retired;  // sorted
   for (auto first = streams_.begin(); first != streams_.end();) {
-    const PeerId& publisher = first->first.publisher;
-    const auto end =
-        std::find_if(first, streams_.end(), [&](const Named& n) { return n.first.publisher != publisher; });
+    const auto end = std::find_if(std::next(first), streams_.end(), [&](const Named& named) {
+      return !limits_starts_ || named.first.publisher != first->first.publisher;
+    });
     if (std::all_of(first, end, may_go)) {
-      publishers.push_back(publisher);
-      horizon_ = std::max(horizon_, std::prev(end)->first.incarnation);
+      for (; first != end; ++first) retired.push_back(first->first);
+      horizon_ = std::max(horizon_, retired.back().incarnation);
     }
     first = end;
   }
-  erase_streams(
-      [&](const Named& named) { return std::ranges::binary_search(publishers, named.first.publisher); });
+  erase_streams([&](const Named& named) { return std::ranges::binary_search(retired, named.first); });
 }
 
 LogState OrderLog::state(std::uint64_t lsn) const {
@@ -413,9 +397,9 @@ LogState OrderLog::state(std::uint64_t lsn) const {
   for (const Named& named : streams_) {
     const auto at = later.find(&named);
     const Seq last = at == later.end() ? named.second.numbered : at->second;
-    const bool known = named.second.forgotten == 0 || named.second.forgotten > lsn;
-    if (last != Seq{} && known) state.streams.emplace_back(named.first, last);
+    if (last != Seq{}) state.streams.emplace_back(named.first, last);
   }
+  for (const auto& [publisher, floor] : floors_) state.floors.push_back({publisher, floor});
   return state;
 }
 

@@ -33,6 +33,8 @@ struct LogState {
   std::vector<std::pair<StreamKey, Seq>> streams;  // the last event that has a number; by key
   Incarnation horizon{};                           // the highest incarnation of a retired stream
   std::vector<ProducerRow> producers{};
+  // Release 0.4.0 has forgotten this publisher's streams below this incarnation. By key.
+  std::vector<StreamKey> floors{};
   bool operator==(const LogState&) const = default;
 };
 
@@ -89,15 +91,20 @@ class OrderLog {
   }
   // Half of the room for streams is used.
   [[nodiscard]] bool crowded() const { return streams_.size() >= streams_max_ / 2; }
-  // Forgets each publisher whose streams are all `finished` and are named by no entry that the log still has.
+  // Forgets the streams that are `finished` and are named by no entry that the log still has.
   // Voters do this independently: a voter that has forgotten a stream accepts any entry for it.
   void retire(const std::function<bool(const StreamKey&)>& finished);
   // True if the stream is unknown, but may have had numbers before this voter or another one retired it.
   [[nodiscard]] bool may_be_retired(const StreamKey& stream) const {
     return horizon_ > Incarnation{} && stream.incarnation <= horizon_ && !streams_.contains(stream);
   }
-  // True if the stream gets no numbers, because its publisher has started too often since.
+  // True if the stream gets no numbers, because release 0.4.0 has forgotten which of its events have one.
   [[nodiscard]] bool is_over(const StreamKey& stream) const;
+  // A voter of release 0.4.0 rejects the entries of a stream once `starts_max` later streams of its publisher
+  // have numbers. While the limit is set, such a stream waits.
+  void limit_starts(bool is_limited);
+  [[nodiscard]] bool limits_starts() const { return limits_starts_; }
+  [[nodiscard]] bool may_number(const StreamKey& stream) const;
 
   [[nodiscard]] std::uint64_t base() const { return base_.lsn; }  // the last entry that was let go
   [[nodiscard]] std::uint64_t committed() const { return commit_; }
@@ -148,12 +155,9 @@ class OrderLog {
     Seq gone{};                  // payload that has been let go again
     std::uint64_t named_at = 0;  // no later entry names it
     bool queued = false;
-    bool over = false;  // its publisher has started too often since: it gets no number any more
-    // The entry that was one start too many, if it had numbers. The log forgets it when it has let go that
-    // entry: others name the stream, and a cut may bring it back.
-    std::uint64_t forgotten = 0;
+    bool barred = false;                        // may_number() is false
     std::vector<wire::Condition> conditions{};  // of events that are not in the log
-    [[nodiscard]] bool known() const { return numbered != Seq{} && forgotten == 0; }
+    [[nodiscard]] bool known() const { return numbered != Seq{}; }
     // The next events are a group, whose payload is not all here.
     [[nodiscard]] bool awaits_group() const;
     void reach(Seq last);  // in the log
@@ -174,21 +178,20 @@ class OrderLog {
   [[nodiscard]] const Slot& slot(std::uint64_t lsn) const;
   [[nodiscard]] bool follows(const Entry& entry) const;
   [[nodiscard]] static bool waits(const Stream& s) {
-    return !s.over && s.held >= s.begin && s.held > s.numbered && !s.awaits_group();
+    return !s.barred && s.held >= s.begin && s.held > s.numbered && !s.awaits_group();
   }
   template <class F>
   void change(Named& stream, F&& f);  // keeps pending_ and queue_ true
   void advance();
   [[nodiscard]] Named& oldest_waiting(Named& stream);
   void erase_streams(const std::function<bool(const Named&)>& unwanted);
-  void forget(const PeerId& publisher);
   void look_again(const PeerId& publisher);
 
   const std::size_t streams_max_, starts_max_, capacity_;
   std::map<StreamKey, Stream> streams_;
-  std::vector<Named*> forgotten_;  // by rising entry
-  std::size_t pending_ = 0;        // streams with events that have no number
-  Ring<Named*> queue_;             // at least those, each once
+  std::map<PeerId, Incarnation> floors_;
+  std::size_t pending_ = 0;  // streams with events that have no number
+  Ring<Named*> queue_;       // at least those, each once
   Ring<Slot> slots_;
   ProducerTable producers_;
   ConditionResolver resolver_;
@@ -199,6 +202,7 @@ class OrderLog {
   std::uint64_t commit_ = 0, whole_ = 0;
   std::uint64_t next_number_ = 1;
   std::uint64_t changed_ = unchanged;
+  bool limits_starts_ = false;
 };
 
 // The chain behind an entry.

@@ -120,9 +120,15 @@ void OrderVoter::ask_for_leader(Time now, Effects& fx) {
   slots_.broadcast(status_.message(wire::OrderWish::state, log_.tail()), fx);
 }
 
-void OrderVoter::distrust_journal() {
-  if (slots_.incarnation() >= context_.self.incarnation) return;
-  slots_.restore_incarnation(context_.self.incarnation);
+void OrderVoter::limit_starts(bool is_limited) {
+  if (log_.limits_starts() == is_limited) return;
+  log_.limit_starts(is_limited);
+  timer_.request_flush();
+}
+
+void OrderVoter::distrust_journal(Incarnation life) {
+  if (slots_.incarnation() >= life) return;
+  slots_.restore_incarnation(life);
   progress_.update_own_incarnation();
   epoch_.resign();
   journal_.require_snapshot();

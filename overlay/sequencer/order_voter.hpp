@@ -82,6 +82,8 @@ class OrderVoter {
   // The owner has evicted the payload up to here. A voter that lacks it gets a snapshot instead.
   void on_evicted(const StreamKey& stream, Seq upto) { log_.let_go(stream, upto); }
   void retire_streams(const std::function<bool(const StreamKey&)>& finished) { log_.retire(finished); }
+  // True while a voter may run release 0.4.0 or an earlier one (OrderLog::limit_starts).
+  void limit_starts(bool is_limited);
   // While the owner's storage is full or has failed, this voter follows but does not lead.
   void set_can_store(Time, bool can_store) { token_.set_can_store(can_store); }
   // The stream and the last event of the first entry whose payload is missing.
@@ -123,8 +125,8 @@ class OrderVoter {
   [[nodiscard]] bool has_lost_fork() const { return receiver_.has_lost_fork(); }
   [[nodiscard]] std::vector<std::byte> promise_record() const { return journal_.promise_record(); }
   // The journal was an old copy, so it may lack promises and entries. The voter keeps its log, but counts
-  // only after the others have given its slot to the present process.
-  void distrust_journal();
+  // only after the others have given its slot to the incarnation `life`.
+  void distrust_journal(Incarnation life);
 
   // Links and messages, of any peer
 

@@ -47,4 +47,10 @@ Bytes causes_of(Bytes batch) {
   return ext.causes;
 }
 
+std::optional<Cause> predecessor_of(Bytes batch) {
+  Cause cause;
+  if (first_of(batch) != Seq{1} || !CausesReader{causes_of(batch)}.next(cause)) return std::nullopt;
+  return cause;
+}
+
 }  // namespace boato::wire

@@ -8,6 +8,7 @@
 #include "overlay/base/strong.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <span>
 
 namespace boato::wire {
@@ -42,5 +43,7 @@ class CausesReader {
 
 // Those of a batch that parses; none if its first event has no extras, or malformed ones.
 [[nodiscard]] Bytes causes_of(Bytes batch);
+// In a FIFO topic, the first batch of an outbox's stream names the last event of the stream before it.
+[[nodiscard]] std::optional<Cause> predecessor_of(Bytes batch);
 
 }  // namespace boato::wire

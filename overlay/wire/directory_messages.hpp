@@ -84,6 +84,13 @@ struct ContinuedGenesis {
   static constexpr auto fields = Fields<&ContinuedGenesis::extended, &ContinuedGenesis::first_number>{};
 };
 
+// The genesis of a topic that `boato restore` has declared. Earlier releases skip the appended fields.
+struct RestoredGenesis {
+  ContinuedGenesis continued;
+  TopicTag succeeds;  // the topic in the backup
+  static constexpr auto fields = Fields<&RestoredGenesis::continued, &RestoredGenesis::succeeds>{};
+};
+
 // Body of a statement of type topic_note: the creator's rest of a long note. Release 0.1.0 skips it.
 struct TopicNote {
   Digest genesis;

@@ -34,9 +34,13 @@ enum PeerFlags : std::uint32_t {
   flag_parent = 1048576,        // roster entry, with flag_replica: it receives every event for its leaves
   flag_outbox = 2097152,        // may send the events of its earlier incarnations
   flag_polls = 4194304,         // roster entry: it polls for sequence numbers, and needs no announcements
+  // It orders statements by precedence.hpp, draws its incarnations at random, remembers every stream of a
+  // publisher in a voter's log, and counts only nodes with a data folder as voters.
+  flag_ranks = 8388608,
   // Understands key_messages.hpp, ENDED, conditions on a key and logs with many streams. It compares no
   // removed topics over a guest's link.
   flag_indexes = 16777216,
+  flag_folder = 33554432,  // node record: the node has a data folder
   // As a replica, it endorses checkpoints and leaves the duties of a topic to the elected leader.
   flag_endorses = 268435456,
   flag_joins = 536870912,  // takes several batches in one PAST_GIVE, and answers INDEX_READ
@@ -45,7 +49,7 @@ enum PeerFlags : std::uint32_t {
 inline constexpr std::uint32_t release_flags = flag_lifecycle | flag_circuits | flag_introduces |
                                                flag_access | flag_register | flag_routes | flag_reports |
                                                flag_groups | flag_denials | flag_serves_leaves |
-                                               flag_indexes | flag_endorses | flag_joins;
+                                               flag_indexes | flag_endorses | flag_joins | flag_ranks;
 inline constexpr std::uint32_t leaf_flags = flag_leaf | flag_guest | flag_weak | flag_no_inbound;
 
 // Statement type 1. Travels in the handshake's identity payload.

@@ -10,8 +10,10 @@
 #include "tests/host/lab.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <fstream>
+#include <set>
 
 namespace boato {
 namespace {
@@ -240,9 +242,40 @@ TEST(KeyFiles, IncarnationsRiseEvenWhenTheClockIsSetBack) {
   const auto data = DataFolder::open(folder / "data");
   ASSERT_TRUE(data);
 
-  EXPECT_EQ(data->next_incarnation(1000)->raw(), 1000U);
-  EXPECT_EQ(data->next_incarnation(10)->raw(), 1001U);
-  EXPECT_EQ(data->next_incarnation(2000)->raw(), 2000U);
+  constexpr std::uint64_t today = 1'800'000'000'000'000, hour = 3'600'000'000;
+  const std::uint64_t first = data->next_incarnation(today)->raw();
+  const std::uint64_t second = data->next_incarnation(10)->raw();
+  const std::uint64_t third = data->next_incarnation(today + hour)->raw();
+
+  EXPECT_LT(today - first, 1'000'000U);
+  EXPECT_GT(second, first);
+  EXPECT_LT(today + hour - third, 2'000'000U);
+}
+
+TEST(KeyFiles, BootsFromOneImageGetDifferentIncarnations) {
+  const TempFolder folder;
+  const auto data = DataFolder::open(folder / "data");
+  ASSERT_TRUE(data);
+  std::set<Incarnation> drawn;
+
+  for (int boot = 0; boot < 3; ++boot) {
+    ::unlink((data->path() + "/incarnation").c_str());
+    ASSERT_TRUE(raise_incarnation(data->path(), Incarnation{1'800'000'000'000'000}));
+    drawn.insert(*data->next_incarnation(5'000'000));
+  }
+
+  EXPECT_EQ(drawn.size(), 3U);
+}
+
+TEST(KeyFiles, AnIncarnationThatAPeerHasHeardOfIsKeptBelowTheNextOne) {
+  const TempFolder folder;
+  const auto data = DataFolder::open(folder / "data");
+  ASSERT_TRUE(data);
+  const Incarnation heard{1'900'000'000'000'000};
+
+  EXPECT_TRUE(*raise_incarnation(data->path(), heard));
+  EXPECT_FALSE(*raise_incarnation(data->path(), Incarnation{7}));
+  EXPECT_GT(*data->next_incarnation(5'000'000), heard);
 }
 
 TEST(Endpoints, AreHostAndPortWithAnIdOrWithout) {

@@ -11,13 +11,17 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Lets time pass while every dial fails at once, and counts the dials that accept any peer at `address`.
-int refuse_dials(machine_lab::Lab& lab, const Address& address, Duration how_long) {
+// Lets time pass while every dial fails at once, and counts the redials of `address`. They accept any peer,
+// or only the `expected` one.
+int refuse_dials(machine_lab::Lab& lab, const Address& address, Duration how_long,
+                 const PeerId& expected = {}) {
   int dials = 0;
   for (const Time end = lab.now + how_long; lab.now < end;) {
     lab.pass(50ms);
     for (const DialWish& dial : std::exchange(lab.fx.dials(), {})) {
-      dials += dial.peer == PeerId{} && dial.addresses[0] == address ? 1 : 0;
+      dials += dial.peer == expected && (dial.paced || expected == PeerId{}) && dial.addresses[0] == address
+                   ? 1
+                   : 0;
       lab.m->on_dial_failed(lab.now, dial, lab.fx);
     }
     lab.fx.clear();
@@ -46,10 +50,11 @@ TEST(Rejoin, ARestartedSeedIsBackWithinTwoSeconds) {
 
 TEST(Rejoin, ADepartedNeighbourIsDialledForAShortTime) {
   machine_lab::Lab lab;
-  lab.drop(lab.neighbours(1, 1).front(), CloseReason::leaving);
-  EXPECT_GE(refuse_dials(lab, machine_lab::Lab::address(1), 3s), 3);
-  refuse_dials(lab, machine_lab::Lab::address(1), 30s);
-  EXPECT_EQ(refuse_dials(lab, machine_lab::Lab::address(1), 60s), 0);
+  const LinkInfo link = lab.neighbours(1, 1).front();
+  lab.drop(link, CloseReason::leaving);
+  EXPECT_GE(refuse_dials(lab, machine_lab::Lab::address(1), 3s, link.peer), 3);
+  EXPECT_EQ(refuse_dials(lab, machine_lab::Lab::address(1), 30s), 0);
+  EXPECT_EQ(refuse_dials(lab, machine_lab::Lab::address(1), 60s, link.peer), 0);
 }
 
 TEST(Rejoin, ANeighbourWithoutSeedsIsDialledEverySecond) {
@@ -58,7 +63,7 @@ TEST(Rejoin, ANeighbourWithoutSeedsIsDialledEverySecond) {
   link.seedless = true;
   lab.drop(link, CloseReason::cut);
   refuse_dials(lab, machine_lab::Lab::address(1), 5min);
-  EXPECT_GE(refuse_dials(lab, machine_lab::Lab::address(1), 10s), 9);
+  EXPECT_GE(refuse_dials(lab, machine_lab::Lab::address(1), 10s, link.peer), 9);
 }
 
 TEST(Rejoin, ARemovedSeedIsNoLongerDialled) {

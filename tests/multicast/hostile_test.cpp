@@ -40,7 +40,7 @@ TEST(Hostile, ABadSignatureIsNotForwardedAndClosesTheLink) {
 }
 
 // Not only our own restarts make incarnations: a copied identity file does, and what it sends is well signed.
-TEST(Hostile, ACopiedIdentityRefusesTheOlderProcessAndBreaksNothing) {
+TEST(Hostile, AProcessPublishesBesideLaterStreamsOfItsIdentity) {
   Lab lab{2};
   const TopicTag tag = lab.open(0, Use::publish);
   lab.open(0, Use::subscribe);
@@ -65,11 +65,11 @@ TEST(Hostile, ACopiedIdentityRefusesTheOlderProcessAndBreaksNothing) {
 
   wire::BatchBuilder batch{lab.slabs().take(wire::batch_header_bytes + 64)};
   ASSERT_TRUE(batch.add({}));
-  EXPECT_FALSE(old.core->publish(lab.now(), tag, batch, Seq{1}));
+  EXPECT_TRUE(old.core->publish(lab.now(), tag, batch, Seq{1}));
   lab.settle(0);
-
-  EXPECT_THAT(old.notices, testing::Contains(testing::Field(&TopicNotice::kind, TopicNotice::Kind::refused)));
   lab.pass(seconds{1});
+
+  EXPECT_THAT(old.taken, testing::Contains(testing::Field(&TakenNotice::holders, 1U)));
 }
 
 // What others claim of a peer's own stream, it must not believe: it knows what it has published.

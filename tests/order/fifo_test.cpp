@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/base/rng.hpp"
+#include "overlay/wire/cause_namer.hpp"
 #include "tests/order/lab.hpp"
 
 #include <gmock/gmock.h>
@@ -20,6 +21,42 @@ TEST(Fifo, DeliversInOrderAtOnce) {
   lab.batch(4, 2);
 
   EXPECT_THAT(lab.take(), ElementsAre("1-3", "4-5"));
+}
+
+// The events 1 to 5 of the publisher's next incarnation arrive, and name `predecessor`.
+void begin_next_stream(OrderLab& lab, const wire::Cause& predecessor) {
+  const StreamKey key{lab.who.id, Incarnation{lab.who.incarnation.raw() + 1}};
+  wire::BatchBuilder events{lab.pool.take(1024)};
+  while (events.count() < 5) ASSERT_TRUE(events.add({}));
+  const NetworkId network = test_network();
+  const TopicId topic = test_topic();
+  const EventRef bytes = wire::CauseNamer{lab.pool}
+                             .name(events, std::array{predecessor})
+                             .finish({lab.who.crypto, &lab.who.secret, &network, &topic, key.publisher,
+                                      key.incarnation, Seq{1}});
+  const wire::BatchView view = parse(bytes);
+  lab.queue.on_batch(lab.now, {lab.streams.find_or_add(lab.now, key).index, &view, &bytes, 1},
+                     std::array{SeqRange{Seq{1}, Seq{5}}}, lab.fx);
+}
+
+TEST(Fifo, AStreamWaitsWhileItsPredecessorIsRepaired) {
+  OrderLab lab;
+  lab.arrive(3, 1);
+
+  begin_next_stream(lab, {lab.streams[StreamIndex{0}].tag(), Seq{3}});
+  EXPECT_THAT(lab.take(), IsEmpty());
+  lab.arrive(1, 2);
+  lab.refill();
+
+  EXPECT_THAT(lab.take(), ElementsAre("1-2", "3-3", "1-5"));
+}
+
+TEST(Fifo, AStreamDoesNotWaitForAnUnknownPredecessor) {
+  OrderLab lab;
+
+  begin_next_stream(lab, {StreamTag{99}, Seq{3}});
+
+  EXPECT_THAT(lab.take(), ElementsAre("1-5"));
 }
 
 TEST(Fifo, HoldsWhatComesBeforeItsTurn) {

@@ -151,7 +151,7 @@ TEST_F(Settles, NobodyHoldsWhatWasNotPublishedYet) {
   settling.on_held(peer(2), Seq{1000}, fx);
   publish(2);
   settling.on_held(peer(3), Seq{2}, fx);
-  EXPECT_EQ(receipts(), (Told{{1, 1}, {1, 2}, {2, 1}}));
+  EXPECT_EQ(receipts(), (Told{{2, 1}}));  // The first replica has the events of another run.
 }
 
 TEST_F(Settles, PushesAgainToReplicasThatDoNotHoldIt) {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The log as its owner sees it.
+#include "overlay/sequencer/entry_codec.hpp"
 #include "tests/sequencer/schedule_kit.hpp"
 #include "tests/sequencer/world.hpp"
 
@@ -63,6 +64,69 @@ TEST(OrderLog, NumbersTheOlderStreamsOfAPublisherFirst) {
   log.check_invariants();
 }
 
+// One publisher has had numbers in the incarnations 10 to 29.
+class ManyStarts : public testing::Test {
+ protected:
+  ManyStarts() {
+    log_.append({.kind = EntryKind::found, .epoch = epoch_, .seats = {1, 1, {}}});
+    for (std::uint64_t start = 10; start < 30; ++start) BOATO_CHECK(numbers(log_, start));
+    log_.commit(log_.tail());
+  }
+  bool numbers(OrderLog& log, std::uint64_t start, Seq upto = Seq{1}) {
+    const StreamKey stream{{}, Incarnation{start}};
+    log.hold(stream, Seq{1}, upto);
+    log.number_pending(epoch_, 100, 100);
+    log.check_invariants();
+    return log.numbered(stream) == upto;
+  }
+  [[nodiscard]] LogState seated_state() const {
+    LogState state = log_.state(log_.tail());
+    state.seats.voters.push_back({});
+    return state;
+  }
+
+  const OrderEpoch epoch_{1, 0, Incarnation{1}};
+  OrderLog log_{100, 16};
+};
+
+TEST_F(ManyStarts, AnOlderStreamStillGetsNumbers) {
+  EXPECT_TRUE(numbers(log_, 5));
+  EXPECT_TRUE(numbers(log_, 10, Seq{2}));
+}
+
+TEST_F(ManyStarts, AnOlderStreamWaitsForTheUpgradeOfTheOtherVoters) {
+  log_.limit_starts(true);
+  EXPECT_FALSE(numbers(log_, 5));
+  log_.limit_starts(false);
+  EXPECT_TRUE(numbers(log_, 5));
+}
+
+TEST_F(ManyStarts, ASnapshotKeepsEveryStream) {
+  const LogState state = seated_state();
+  EXPECT_EQ(read_state(pack_state(state)), state);
+}
+
+TEST_F(ManyStarts, AStreamThatTheFormerReleaseHasForgottenGetsNoSecondNumber) {
+  // That release writes the last 16 streams, and no row with incarnation 0.
+  LogState state = seated_state();
+  state.streams.erase(state.streams.begin(), state.streams.end() - 16);
+  std::vector<std::byte> packed = pack_state(state);
+  constexpr std::ptrdiff_t row_bytes = 34;
+  const auto rows = packed.end() - 17 * row_bytes;
+  ASSERT_EQ(rows[-1], std::byte{17});
+  rows[-1] = std::byte{16};
+  packed.erase(rows, rows + row_bytes);
+
+  OrderLog upgraded{100, 16}, follower{100, 16};
+  ASSERT_TRUE(upgraded.install(*read_state(packed)));
+  ASSERT_TRUE(follower.install(*read_state(pack_state(upgraded.state(upgraded.tail())))));
+
+  for (OrderLog* log : {&upgraded, &follower}) {
+    EXPECT_FALSE(numbers(*log, 13));
+    EXPECT_TRUE(numbers(*log, 14, Seq{2}));
+  }
+}
+
 TEST(OrderLog, AVoterThatInstallsAStateDoesNotNumberARetiredStreamAgain) {
   OrderLog leader{100, 16}, behind{100, 16};
   const OrderEpoch epoch{1, 0, Incarnation{1}};
@@ -99,11 +163,12 @@ TEST(OrderVoter, APublisherMayStartForEver) {
   for (std::uint64_t start = 1; start <= 1000; ++start) {
     voter.on_payload(Time{}, StreamKey{{}, Incarnation{start}}, Seq{1}, fx);
     voter.flush(Time{}, fx);
+    voter.retire_streams([](const StreamKey& stream) { return stream.incarnation != Incarnation{500}; });
   }
   voter.on_payload(Time{}, StreamKey{{}, Incarnation{500}}, Seq{2}, fx);
   voter.flush(Time{}, fx);
 
-  EXPECT_EQ(voter.view().number, 1000u);  // the late event of an old start gets none
+  EXPECT_EQ(voter.view().number, 1001u);  // The late event of an unfinished stream gets one too.
   EXPECT_LE(voter.log().streams(), 40u);
   EXPECT_EQ(voter.next_deadline(), never);
   EXPECT_TRUE(fx.drops().empty());

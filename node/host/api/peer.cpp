@@ -12,6 +12,7 @@
 #include "node/host/config/invited_peer.hpp"
 #include "node/host/config/placement.hpp"
 #include "node/host/queues/descriptions.hpp"
+#include "node/host/storage/device_store.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
@@ -104,19 +105,23 @@ Result<Peer> Peer::start(Options options) {
   randombytes_buf(seed.data(), seed.size());
   randombytes_buf(link_entropy.data(), link_entropy.size());
   if (invited) seed = invited->identity;
-  Incarnation incarnation{wall_now_us()};
+  Incarnation incarnation = fresh_incarnation({}, wall_now_us());
   if (!options.data_dir.empty()) {
     auto folder = DataFolder::open(options.data_dir);
     if (!folder) return folder.error();
     impl->folder = std::move(*folder);
     parts.restarted = ::access((impl->folder.path() + "/identity").c_str(), F_OK) == 0;
-    const auto kept = impl->folder.identity(seed);
+    auto kept = impl->folder.identity(seed);
+    if (invited && (!kept || *kept != seed) && holds_only_outboxes(impl->folder.path() + "/store")) {
+      if (const auto replaced = impl->folder.replace_identity(seed); !replaced) return replaced.error();
+      kept = seed;
+    }
     if (!kept) return kept.error();
     if (invited && *kept != seed)
       return Error{Errc::bad_config, "the data folder " + options.data_dir +
                                          " has another identity than the invitation: use an empty folder"};
     seed = *kept;
-    const auto next = impl->folder.next_incarnation(incarnation.raw());
+    const auto next = impl->folder.next_incarnation(wall_now_us());
     if (!next) return next.error();
     incarnation = *next;
     parts.access_path = impl->folder.path() + "/access";

@@ -9,8 +9,8 @@
 #include "node/host/backup/topic_dump.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/queues/binding.hpp"
-#include "node/util/restore_topic.hpp"
 #include "overlay/membership/domains.hpp"
+#include "overlay/parse/restore_topic.hpp"
 
 #include <algorithm>
 

@@ -134,7 +134,7 @@ class OverlayLoad {
   }
 
   // A node of an earlier release could not use a log that begins later.
-  void set_first_number(const std::string& name, std::uint64_t number) {
+  void set_restored(RestoredTopic topic) {
     const PeerImpl& impl = PeerAccess::impl(job_.peer);
     impl.common->inbox.call([&] {
       PeerCore& core = impl.host->core();
@@ -143,15 +143,16 @@ class OverlayLoad {
             return !entry.second.gone() &&
                    (entry.second.by_neighbour || entry.second.release.starts_with("0.3."));
           });
-      core.set_first_number(impl.host->now(), name, is_mixed ? 1 : number);
+      if (is_mixed) topic.first_number = 1;
+      core.set_restored(impl.host->now(), std::move(topic));
     });
   }
 
   Result<Topic> declare(const TopicContents& topic) {
     const Declaration& wanted = topic.declaration;
-    set_first_number(wanted.name, first_number_for(topic));
+    set_restored({wanted.name, wanted.tag, first_number_for(topic)});
     auto opened = open_any_topic(job_.peer, wanted.name, wanted.contract, stall_max);
-    set_first_number({}, 1);
+    set_restored({});
     if (!opened) return opened;
     for (const auto& [name, contract] : topic.members)
       if (auto member = open_any_topic(job_.peer, name, contract, stall_max); !member) return member;
@@ -221,8 +222,10 @@ class OverlayLoad {
   Result<void> declare_queues() {
     for (const auto& [name, one] : contents_.queues) {
       if (!one.declaration) continue;
+      set_restored({one.declaration->name, one.declaration->tag});
       const auto topic =
           open_any_topic(job_.peer, one.declaration->name, one.declaration->contract, stall_max);
+      set_restored({});
       // The second call returns when the binding has started. It then replays no restored topic in memory.
       const auto opened = topic ? job_.peer.queue(name, std::nullopt, stall_max) : topic.error();
       if (!opened) return error_in(name, opened.error());

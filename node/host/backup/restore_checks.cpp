@@ -6,10 +6,10 @@
 #include "node/host/api/reports.hpp"
 #include "node/host/config/placement.hpp"
 #include "node/util/printable.hpp"
-#include "node/util/restore_topic.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/domains.hpp"
+#include "overlay/parse/restore_topic.hpp"
 #include "overlay/queue/settings.hpp"
 
 namespace boato::backup {

@@ -2,8 +2,8 @@
 #include "node/host/backup/restore_journal.hpp"
 
 #include "node/host/api/system_topics.hpp"
-#include "node/util/restore_topic.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/parse/restore_topic.hpp"
 
 namespace boato::backup {
 

@@ -3,6 +3,7 @@
 
 #include "node/host/base/durable_files.hpp"
 #include "overlay/base/bytes.hpp"
+#include "overlay/base/incarnation.hpp"
 
 #include <sodium.h>
 
@@ -162,8 +163,9 @@ Result<void> DataFolder::confirm_identity(const PeerId& id) const {
   return {};
 }
 
-Result<Incarnation> DataFolder::next_incarnation(std::uint64_t wall_us) const {
-  const std::string path = path_ + "/incarnation";
+namespace {
+
+Result<Incarnation> read_incarnation(const std::string& path) {
   std::uint64_t last = 0;
   struct stat info {};
   if (::stat(path.c_str(), &info) == 0 || errno != ENOENT) {
@@ -173,15 +175,50 @@ Result<Incarnation> DataFolder::next_incarnation(std::uint64_t wall_us) const {
     if (error != std::errc{})
       return Error{Errc::bad_config, path + " is damaged: check the clock, and remove that file"};
   }
-  const std::uint64_t next = std::max(wall_us, last + 1);
-  const std::string line = std::to_string(next) + "\n";
+  return Incarnation{last};
+}
+
+Result<void> write_incarnation(const std::string& path, Incarnation incarnation) {
+  const std::string line = std::to_string(incarnation.raw()) + "\n";
   if (auto written = replace_file(path, line); !written) {
     // A full disk has no block for a new file. The device writes one sector whole or not at all.
     const File old{errno == ENOSPC || errno == EDQUOT ? ::open(path.c_str(), O_WRONLY | O_CLOEXEC) : -1};
     if (old.fd < 0 || ::write(old.fd, line.data(), line.size()) != std::ssize(line) || ::fsync(old.fd) != 0)
       return written.error();
   }
-  return Incarnation{next};
+  return {};
+}
+
+}  // namespace
+
+Incarnation fresh_incarnation(Incarnation last, std::uint64_t wall_us) {
+  std::uint64_t random = 0;
+  randombytes_buf(&random, sizeof random);
+  return draw_incarnation(last, wall_us, random);
+}
+
+Result<Incarnation> DataFolder::next_incarnation(std::uint64_t wall_us) const {
+  const auto last = read_incarnation(path_ + "/incarnation");
+  if (!last) return last.error();
+  const Incarnation next = fresh_incarnation(*last, wall_us);
+  if (auto written = write_incarnation(path_ + "/incarnation", next); !written) return written.error();
+  return next;
+}
+
+Result<bool> raise_incarnation(const std::string& folder, Incarnation least) {
+  const auto last = read_incarnation(folder + "/incarnation");
+  if (!last) return last.error();
+  if (*last >= least) return false;
+  if (auto written = write_incarnation(folder + "/incarnation", least); !written) return written.error();
+  return true;
+}
+
+// The identity goes last, so that an interrupted call can be repeated.
+Result<void> DataFolder::replace_identity(const Key32& seed) const {
+  for (const char* name : {"/identity.pub", "/access", "/nodes"})
+    if (const std::string path = path_ + name; ::unlink(path.c_str()) != 0 && errno != ENOENT)
+      return Error{Errc::bad_config, "cannot remove " + path + ": " + std::strerror(errno)};
+  return replace_file(path_ + "/identity", {reinterpret_cast<const char*>(seed.data()), seed.size()});
 }
 
 Result<Key32> read_key_file(const std::string& path, const char* what, KeyReaders readers) {

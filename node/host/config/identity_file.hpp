@@ -14,6 +14,11 @@
 
 namespace boato {
 
+// Draws an incarnation above `last` (overlay/base/incarnation.hpp).
+[[nodiscard]] Incarnation fresh_incarnation(Incarnation last, std::uint64_t wall_us);
+// The next starts from this data folder get a higher incarnation than `least`. False: they did already.
+[[nodiscard]] Result<bool> raise_incarnation(const std::string& folder, Incarnation least);
+
 class DataFolder {
  public:
   // Makes the folder if it is not there, and locks it. Errors: bad_config.
@@ -30,6 +35,8 @@ class DataFolder {
 
   // The seed of this peer's key; made from `fresh` if there is none yet.
   [[nodiscard]] Result<Key32> identity(const Key32& fresh) const;
+  // Also removes the access rules and the nodes, which belong to the former overlay.
+  [[nodiscard]] Result<void> replace_identity(const Key32& seed) const;
   // Checks the identity, and notes its id for later starts.
   [[nodiscard]] Result<void> confirm_identity(const PeerId& id) const;
   [[nodiscard]] const std::string& path() const { return path_; }

@@ -41,6 +41,11 @@ void NodeLog::tick(Time now) {
 void NodeLog::on_notice(Time now, const TopicNotice& notice) {
   if (notice.kind == TopicNotice::Kind::copy_deleted)
     log_.line(now, node_lines, "replica.deleted", {.topic = notice.text});
+  if (notice.kind == TopicNotice::Kind::contested)
+    log_.write("stream.contested",
+               {.level = "error",
+                .peer = &notice.peer,
+                .reason = "it sent other events under the IDs of stored ones, and gets no receipts"});
   if (notice.kind == TopicNotice::Kind::forked)
     log_.write("order.forked", {.level = "error", .reason = notice.text});
 }

@@ -99,7 +99,9 @@ struct Incident {
   std::string topic;
   bool is_fork = false;  // otherwise the name was declared twice
   std::uint64_t at_us = 0;
-  static constexpr auto fields = Fields<&Incident::topic, &Incident::is_fork, &Incident::at_us>{};
+  PeerId publisher{};  // not zero: it has sent other events under the IDs of stored ones
+  static constexpr auto fields =
+      Fields<&Incident::topic, &Incident::is_fork, &Incident::at_us, &Incident::publisher>{};
 };
 
 struct Sample {

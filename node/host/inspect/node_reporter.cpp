@@ -141,15 +141,16 @@ void NodeReporter::add_members(const std::string& topic, report::Node& node) con
 
 void NodeReporter::on_notice(Time now, const TopicNotice& notice) {
   const bool is_fork = notice.kind == TopicNotice::Kind::forked;
-  if (!is_fork && notice.kind != TopicNotice::Kind::overruled) return;
+  const PeerId publisher = notice.kind == TopicNotice::Kind::contested ? notice.peer : PeerId{};
+  if (!is_fork && publisher == PeerId{} && notice.kind != TopicNotice::Kind::overruled) return;
   const TopicRecord* record = core_.directory().find(notice.topic);
   // The peers that use a system topic declare it side by side, and no user's events depend on the winner.
   if (!record || is_declared_by_use(record->name) || incidents_.size() >= reported_incidents_max) return;
   const auto is_same = [&](const report::Incident& each) {
-    return each.topic == record->name && each.is_fork == is_fork;
+    return each.topic == record->name && each.is_fork == is_fork && each.publisher == publisher;
   };
   if (std::ranges::none_of(incidents_, is_same))
-    incidents_.push_back({record->name, is_fork, core_.self().wall_us(now)});
+    incidents_.push_back({record->name, is_fork, core_.self().wall_us(now), publisher});
 }
 
 void NodeReporter::tick(Time now) {

@@ -282,6 +282,7 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
   up.remote = c.remote;
   up.interleaves = c.link->interleaves();
   up.other_host = c.other_host;
+  has_met_other_host_ |= c.other_host;
   if (!hello.record.empty()) {
     wire::StatementView statement;
     wire::PeerRecord record;

@@ -170,7 +170,7 @@ class Network {
   std::size_t links_up_ = 0, leaf_links_ = 0;
   std::uint32_t last_id_ = 0;
   std::uint64_t last_dial_ = 0;
-  bool any_gone_ = false;
+  bool any_gone_ = false, has_met_other_host_ = false;
   NetworkCounts counts_;
 };
 

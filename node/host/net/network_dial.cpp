@@ -100,8 +100,7 @@ bool Network::connect(Time now, std::uint64_t dial, const Address& address) {
 
 // In an overlay of several hosts, a loopback address may be that of another host.
 void Network::note_vacant(Dial& dial, const Address& address) const {
-  if (!is_loopback(address) || std::ranges::none_of(parts_.core->links().all(), &LinkInfo::other_host))
-    ++dial.vacant;
+  if (!is_loopback(address) || !has_met_other_host_) ++dial.vacant;
 }
 
 void Network::on_connected(Time now, Connection& c) {

@@ -31,10 +31,13 @@ void SeedList::on_dial(Time now, const DialWish& dial) {
 }
 
 bool SeedList::tick(Time now) {
+  constexpr Duration resolve_every = std::chrono::seconds{10};
+  const bool is_due = now >= resolve_at_ && !core_.self().is_leaf();
+  if (is_due) resolve_at_ = now + resolve_every;
   bool changed = false;
   for (HostName& name : names_) {
     changed = name.poll() || changed;
-    if (name.addresses().empty() || core_.membership().active().empty()) name.refresh(now);
+    if (is_due || name.addresses().empty() || core_.membership().active().empty()) name.refresh(now);
   }
   if (!changed) return false;
   const std::vector<Address> before = addresses_;

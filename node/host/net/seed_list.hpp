@@ -16,7 +16,7 @@ class SeedList {
 
   // A name is looked up again whenever one of its addresses is dialled.
   void on_dial(Time now, const DialWish& dial);
-  // True: the addresses have changed.
+  // Also looks the names up at intervals, because they may gain addresses. True: the addresses have changed.
   bool tick(Time now);
 
   [[nodiscard]] const std::vector<Address>& addresses() const { return addresses_; }
@@ -32,6 +32,7 @@ class SeedList {
   Network& network_;
   std::vector<HostName> names_;
   std::vector<Address> addresses_;
+  Time resolve_at_{};
 };
 
 }  // namespace boato

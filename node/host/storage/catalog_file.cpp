@@ -46,7 +46,7 @@ bool read_catalog_line(std::string_view line, Catalog& catalog) {
   }
   const auto endpoint = parse_endpoint(value);
   if (kind != "peer" || !endpoint || !endpoint->address) return false;
-  catalog.peers.push_back(*endpoint->address);
+  catalog.peers.push_back({endpoint->id.value_or(PeerId{}), *endpoint->address});
   return true;
 }
 
@@ -93,7 +93,8 @@ Result<Catalog> read_catalog(const std::string& path) {
 
 Result<void> write_catalog(const std::string& path, const Catalog& catalog) {
   std::string text = std::string{catalog_format} + '\n';
-  for (const Address& peer : catalog.peers) text += "peer " + to_text(peer) + '\n';
+  for (const auto& [id, address] : catalog.peers)
+    text += "peer " + (id == PeerId{} ? "" : to_text(id) + '@') + to_text(address) + '\n';
   text = topic_lines(catalog.declarations, std::move(text));
   text.append(catalog_end) += '\n';
   return replace_file(path, text);

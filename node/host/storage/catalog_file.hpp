@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The file `catalog` in the data folder: the declared and removed topics that this peer knows, and the
-// addresses of recent peers. docs/design/store.md describes the format.
+// ids and addresses of recent peers. docs/design/store.md describes the format.
 #pragma once
 
 #include <boato/result.hpp>
 
 #include "overlay/base/strong.hpp"
+#include "overlay/membership/remembered_peer.hpp"
 
 #include <cstddef>
 #include <optional>
@@ -19,7 +20,7 @@ using Declarations = std::vector<std::vector<std::byte>>;  // as Directory::decl
 
 struct Catalog {
   Declarations declarations;
-  std::vector<Address> peers;
+  std::vector<RememberedPeer> peers;
   bool operator==(const Catalog&) const = default;
 };
 

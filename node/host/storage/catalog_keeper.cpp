@@ -22,14 +22,19 @@ constexpr Duration catalog_retry_interval = std::chrono::seconds{5};
 }  // namespace
 
 bool CatalogKeeper::note_neighbours(const PeerCore& core) {
-  std::vector<Address>& peers = catalog_.peers;
+  std::vector<RememberedPeer>& peers = catalog_.peers;
   bool added = false;
   for (const ActivePeer& neighbour : core.membership().active()) {
     const LinkInfo* link = core.links().find(neighbour.link);
     if (!link || link->addresses.empty() || (link->flags & (wire::flag_guest | wire::flag_no_inbound)) != 0)
       continue;
-    added |= std::erase(peers, link->addresses[0]) == 0;
-    peers.insert(peers.begin(), link->addresses[0]);
+    const RememberedPeer peer{link->peer, link->addresses[0]};
+    added |= std::ranges::count(peers, peer) == 0;
+    std::erase_if(peers, [&](const RememberedPeer& old) {
+      return old.id == peer.id || old.id == PeerId{} ||
+             (old.address == peer.address && !core.links().find(old.id));
+    });
+    peers.insert(peers.begin(), peer);
   }
   // More neighbours than fit would otherwise look new at every check.
   added = added && (peers.size() <= remembered_addresses_max ||

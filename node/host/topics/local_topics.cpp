@@ -156,6 +156,8 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       break;
     case Kind::copy_deleted:
     case Kind::overruled:
+    case Kind::outranked:
+    case Kind::contested:
     case Kind::forked: break;  // Subscribers learn of a fork from the new generation.
     case Kind::reconfigured: handles_.refresh(notice.topic); break;
     case Kind::renumbered:

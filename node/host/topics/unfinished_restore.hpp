@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #pragma once
 
-#include "node/util/restore_topic.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/parse/restore_topic.hpp"
 
 namespace boato {
 

@@ -21,6 +21,17 @@ PeerContext::PeerContext(const CoreConfig& limits, const Self& identity, SlabPoo
       holds{config.hold_bytes_max, 0},
       reconciler{config.multicast, rng.fork("reconciler")} {
   directory.set_verified_test([this](Bytes entry) { return records.has(entry); });
+  directory.set_node_test([this](Bytes statements) {
+    std::optional<bool> found;
+    for (const auto& [id, node] : nodes.all())
+      if (found != true && node.is_storage_node()) {
+        if (!std::ranges::search(statements, view(id)).empty())
+          found = true;
+        else if (node.seniority > 0)
+          found = false;
+      }
+    return found;
+  });
   if (access.has_authority())
     directory.restrict_to(
         [this](Time now, const PeerId& issuer, std::string_view name) {
@@ -118,12 +129,21 @@ void PeerContext::expect_neighbours(Time now) {
 // The storage nodes define the overlay if there are any, because other nodes may be devices that come and go.
 // Either half of an even split may be all that is left, so neither is a minority.
 void PeerContext::count_nodes() {
+  const bool has_folders = std::ranges::any_of(nodes.all(), [](const auto& entry) {
+    return entry.second.is_storage_node() && entry.second.has_folder();
+  });
+  const NodeEntry* own = nodes.find(self.id);
+  bool is_last = own && own->seniority > 0 && nodes.all().size() > 1;
   std::size_t up = 0, failed = 0;
   for (const auto& [id, node] : nodes.all()) {
-    if (!node.stores && nodes.storage_nodes() > 0) continue;
+    // A node that this run has not seen stop may have started again since.
+    is_last = is_last &&
+              (id == self.id || node.has_ended() || (node.phase == wire::NodePhase::stopped && met_a_peer_));
+    if ((!node.stores && nodes.storage_nodes() > 0) || (has_folders && !node.has_folder())) continue;
     up += node.up() ? 1 : 0;
     failed += node.down() && node.phase < wire::NodePhase::stopped ? 1 : 0;
   }
+  membership.set_last_node(is_last);
   if (std::exchange(in_minority_, up < failed) && !in_minority_) has_silent_nodes_ = false;
 }
 
@@ -134,10 +154,10 @@ bool PeerContext::is_offline(Time now) const {
 
 void PeerContext::update_isolation(Time now) {
   constexpr Duration parent_change_within = std::chrono::seconds{2};
+  if (std::exchange(counted_nodes_, nodes.revision()) != nodes.revision()) count_nodes();
   offline_from_ = membership.joined() ? never : std::min(offline_from_, now + parent_change_within);
   if (!membership.active().empty()) neighbours_expected_until_ = Time{};
   cut_off_ = last_link_was_silent_ && membership.active().empty();
-  if (std::exchange(counted_nodes_, nodes.revision()) != nodes.revision()) count_nodes();
   isolated_until_ = membership.joined() && !(in_minority_ && has_silent_nodes_)
                         ? std::max(neighbours_expected_until_, guests_expected_until_)
                         : never;

@@ -109,9 +109,12 @@ class PeerContext {
   std::set<TopicTag> unopened;         // replicas that wait for ReplicaOpener
   WatchList watches;                   // of a leaf
   std::set<TopicTag> sponsor_due;      // topics in which Sponsor has work
+  // Higher than the incarnation once this node has outranked an earlier run (wire/precedence.hpp).
+  Incarnation rank = self.incarnation;
   Time started{};
   bool leaving = false;
-  bool handing_over = false;  // the peer gives up its replicas, and takes no new ones
+  bool has_shared_address = false;  // Another running peer has had the same addresses as this one.
+  bool handing_over = false;        // the peer gives up its replicas, and takes no new ones
 
  private:
   void count_nodes();

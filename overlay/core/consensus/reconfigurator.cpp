@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
+#include "overlay/core/replicas/voter_releases.hpp"
 #include "overlay/membership/replica_history.hpp"
 #include "overlay/past/numbered_reader.hpp"
 #include "overlay/past/reading.hpp"
@@ -97,6 +98,9 @@ void Reconfigurator::on_deadline(Time now, TopicState& topic) {
   Replication& r = *topic.replication;
   replicas_.advance_state_transfer(now, topic);
   if (!topic.is_channel()) review_lost_replicas(now, peer_, topic, replicas_);
+  if (const OrderVoter* voter = topic.voter();
+      voter && voter->log().limits_starts() == all_voters_have(peer_, r.set, wire::flag_ranks))
+    topics_.edit_voter(topic)->limit_starts(!voter->log().limits_starts());
   if (!r.succession || r.succession->next_deadline() > now) return;
   bool caught_up = r.is_whole();
   if (r.succession->by_log()) {

@@ -76,7 +76,11 @@ void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicReco
   }
   if (winner && topic && topic->replica() && topic->replication->founding != winner->genesis_hash)
     peer_.fx.tell({TopicNotice::Kind::overruled, tag, winner->creator, 0, {}});
-  if (winner && topic && winner->accepts(topic->contract())) {
+  // A restored topic has another log, and an outbox sends again what the former replicas have not confirmed.
+  const bool starts_anew = winner && topic && topic->replication &&
+                           topic->replication->founding != winner->genesis_hash &&
+                           (winner->is_restored() || mover_.has_outbox(*topic));
+  if (winner && topic && winner->accepts(topic->contract()) && !starts_anew) {
     if (topic->replication) reconfigurator_.adopt_record(now, *topic, *winner);
     return;
   }
@@ -98,12 +102,13 @@ void DirectoryFollower::on_conflict_lost(Time now, TopicTag tag, const TopicReco
 // The name may have been used again after its implicit topic was removed. A declaration that arrives late
 // takes the name back.
 void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
-  TopicState* successor = topics_.edit(tag_of(topic_id(*peer_.self.crypto, record.name, record.life + 1)));
-  if (!successor) return;
-  peer_.fx.tell({TopicNotice::Kind::refused, successor->tag, record.creator, 0,
-                 "another declaration of " + record.name + " is older: open it again with its contract"});
-  manager_.stream_ends().note(now, record.tag, successor->own_stream.last());
-  manager_.destroy(now, *successor);
+  for (const TopicRecord* later : peer_.directory.lives(record.name)) {
+    TopicState* successor = later->life > record.life ? topics_.edit(later->tag) : nullptr;
+    if (!successor) continue;
+    peer_.fx.tell({TopicNotice::Kind::refused, successor->tag, record.creator, 0, reason_of_move(record)});
+    manager_.stream_ends().note(now, record.tag, successor->own_stream.last());
+    manager_.destroy(now, *successor);
+  }
 }
 
 void DirectoryFollower::on_removed(Time now, TopicTag tag) {

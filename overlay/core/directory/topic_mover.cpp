@@ -23,9 +23,20 @@ struct TopicMover::Snapshot {
   std::vector<Delivered> delivered;
   Seq evicted;                        // own events up to here are no longer held
   std::vector<EventRef> own_batches;  // all own events after `evicted`
+  Seq held_back{};                    // local subscribers have had the own events up to here
 };
 
-TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
+std::string reason_of_move(const TopicRecord& winner) {
+  return winner.is_restored()
+             ? winner.name + " was restored from a backup"
+             : "another declaration of " + winner.name + " is older: open it again with its contract";
+}
+
+bool TopicMover::has_outbox(const TopicState& topic) const {
+  return topic.on_disk() && (peer_.self.flags & wire::flag_outbox) != 0;
+}
+
+TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old, const TopicRecord& winner) const {
   Snapshot snapshot{old.uses, old.interest.wanted(), {}, {}, {}};
   old.streams.each([&](StreamIndex index, const Stream& stream) {
     if (!old.uses.delivers() || (!stream.named() && stream.frontier() == Seq{})) return;
@@ -43,6 +54,15 @@ TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
   });
   const Seq last = old.own_stream.last();
   Seq held;
+  snapshot.held_back = old.own_stream.held_back();
+  // The backup has the events that were acknowledged.
+  if (old.replication &&
+      (winner.is_restored() || (has_outbox(old) && winner.contract.durability == Durability::disk))) {
+    snapshot.evicted = held = Seq{last.raw() - old.replication->settling.unsettled()};
+    if (!has_outbox(old))
+      snapshot.own_batches = old.replication->settling.unsettled_batches({next(held), last}, SIZE_MAX);
+    return snapshot;
+  }
   if (const auto own = old.streams.find(old.multicast.own_tag()); own && last > Seq{})
     peer_.cache.each(old.slot, *own, {Seq{1}, last}, [&](const CachedBatch& batch) {
       if (batch.first != next(held)) {
@@ -61,7 +81,7 @@ TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old) const {
 }
 
 void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
-  const Snapshot snapshot = take_snapshot(old);
+  const Snapshot snapshot = take_snapshot(old, winner);
   const bool implicit = old.opening.implicit;
   // Subscribers are owed all events of a topic that was declared while they waited. They are not owed the
   // history of an older topic, which only a peer without neighbours can have missed.
@@ -71,10 +91,9 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   replicas_.discard_voter_journal(old);
   if (old.replica()) replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
-  peer_.fx.tell(
-      {TopicNotice::Kind::moved, winner.tag, winner.creator, implicit ? 1U : 0U,
-       implicit ? winner.name + " was declared: its new contract applies from here on"
-                : "another declaration of " + winner.name + " is older: open it again with its contract"});
+  peer_.fx.tell({TopicNotice::Kind::moved, winner.tag, winner.creator, implicit ? 1U : 0U,
+                 implicit ? winner.name + " was declared: its new contract applies from here on"
+                          : reason_of_move(winner)});
   // The subscribers have missed what was published in the other topic while they were in this one.
   if (!implicit && snapshot.uses.delivers())
     peer_.fx.tell({TopicNotice::Kind::absent, winner.tag, winner.creator, peer_.self.wall_us(opened), {}});
@@ -117,6 +136,9 @@ void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& sn
 
 void TopicMover::resume_stream(Time now, TopicState& topic, const Snapshot& snapshot) {
   if (snapshot.evicted > Seq{}) manager_.start_own_stream_after(now, topic, snapshot.evicted);
+  topic.own_stream.note_held_back(snapshot.held_back);
+  if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && !topic.ordering)
+    topic.delivery.start_at(*own, snapshot.held_back, peer_.fx);
   for (const EventRef& batch : snapshot.own_batches)
     if (!publisher_.send(now, topic, batch, static_cast<bool>(topic.ordering))) return;
 }

@@ -9,6 +9,9 @@
 
 namespace boato {
 
+// Tells the application why `winner` has taken the place of the topic that it used.
+[[nodiscard]] std::string reason_of_move(const TopicRecord& winner);
+
 class TopicMover {
  public:
   TopicMover(PeerContext& peer, ReplicaManager& replicas, TopicManager& manager, PublishPath& publisher)
@@ -16,11 +19,13 @@ class TopicMover {
 
   // Destroys `old`. The winner's contract must be supported.
   void move(Time now, TopicState& old, const TopicRecord& winner);
+  // The outbox then sends the own events of the topic again.
+  [[nodiscard]] bool has_outbox(const TopicState& topic) const;
 
  private:
   struct Snapshot;
 
-  [[nodiscard]] Snapshot take_snapshot(const TopicState& old) const;
+  [[nodiscard]] Snapshot take_snapshot(const TopicState& old, const TopicRecord& winner) const;
   void resume_delivery(Time now, TopicState& topic, const Snapshot& snapshot);
   void resume_stream(Time now, TopicState& topic, const Snapshot& snapshot);
 

@@ -54,7 +54,7 @@ bool StreamLoader::forget_in_voter(bool may_load) {
   const KeptStreams& kept = context_.kept();
   std::set<PeerId> active;
   for (const KeptStream& stream : kept.all())
-    if (!stream.is_listed()) active.insert(stream.key.publisher);
+    if (!stream.is_listed() && voter->log().limits_starts()) active.insert(stream.key.publisher);
   const std::size_t before = voter->log().streams();
   voter->retire_streams([&](const StreamKey& key) {
     if (active.contains(key.publisher)) return false;

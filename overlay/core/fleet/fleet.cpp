@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 
@@ -60,7 +61,8 @@ void Fleet::on(Time now, const LinkInfo& from, const wire::VoteRequest& message)
 }
 
 void Fleet::on(Time now, const LinkInfo& from, const wire::VoteReply& message) {
-  if (!decider_.on(now, from, message)) changes_.on(now, from, message);
+  if (!decider_.on(now, from, message) && !gossip_.strangers().on(now, from, message))
+    changes_.on(now, from, message);
 }
 
 // The source has sent an older entry if the merge has changed this node's own, so it gets the result too.
@@ -78,10 +80,15 @@ void Fleet::finish_step(Time now, LinkId source) {
 }
 
 void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
+  const Incarnation rank = peer_.rank;
   if (changed.contains(peer_.self.id) && own_.review(now)) {
     opener_.open_all(now);
     replicas_.distrust_store(now);
   }
+  // The other voters ignore a voter whose incarnation is below one that they have seen.
+  for (const auto& topic : topics_.all())
+    if (peer_.rank != rank && topic->voter() && !topic->on_disk())
+      topics_.edit_voter(*topic)->distrust_journal(peer_.rank);
   bool has_other_nodes = false;
   for (const PeerId& id : changed) {
     const NodeEntry* node = peer_.nodes.find(id);
@@ -94,6 +101,7 @@ void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
   changes_.advance(now);
   if (!has_other_nodes) return;
   rebalancer_.on_nodes_changed(now);
+  peer_.directory.on_storage_nodes_changed(now);
   peer_.directory.set_nodes_absent(storage_nodes_up_.size() < peer_.nodes.storage_nodes());
   for (const auto& topic : topics_.all())
     if (topic->replication && !topic->is_channel()) topics_.edit(*topic).replication->wake(now);

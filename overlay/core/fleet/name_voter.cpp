@@ -11,6 +11,19 @@ constexpr std::size_t waiting_votes_max = 4096;
 constexpr std::size_t creation_bytes_max = 4 * wire::statement_bytes_max;
 constexpr std::uint64_t ballot_round_max = std::uint64_t{1} << 62;
 
+// A proposer of release 0.4.0 also counts the nodes without a data folder. Its majority is accepted only on
+// the side of a partition that has the majority of today's voters.
+bool agrees_on_voters(Time now, const PeerContext& peer, const LinkInfo& from,
+                      const wire::VoteRequest& request) {
+  const Electorate voters = topic_electorate(now, peer, request.name);
+  if (voters.hash() == request.electorate) return true;
+  const Electorate all_nodes{peer.nodes, Electorate::Subject::topic, request.name,
+                             [&](const PeerId& id) { return peer.may_store(now, id, request.name); },
+                             Electorate::Rule::all_nodes};
+  return (from.flags & wire::flag_ranks) == 0 && all_nodes.hash() == request.electorate &&
+         voters.has_majority([&](const PeerId& id) { return !peer.nodes.is_absent(id); });
+}
+
 }  // namespace
 
 void NameVoter::on(Time now, const LinkInfo& from, const wire::VoteRequest& request) {
@@ -48,7 +61,7 @@ void NameVoter::vote_on_name(Time now, const LinkInfo& from, const wire::VoteReq
     return peer_.fx.drop(DropReason::not_allowed, {}, from.peer);
   reply.records = records_of_name(peer_.directory, request.name);
   reply.first_life = first_free_life(peer_.directory, request.name);
-  if (topic_electorate(now, peer_, request.name).hash() != request.electorate) {
+  if (!agrees_on_voters(now, peer_, from, request)) {
     if (from.peer != peer_.self.id) gossip_.compare(now, from);
     return;
   }

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/fleet/node_watch.hpp"
 
+#include "overlay/base/address_kinds.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/core/base/address_evidence.hpp"
 #include "overlay/effects/signing.hpp"
 #include "overlay/wire/attributes.hpp"
 
@@ -64,6 +66,9 @@ void NodeWatch::on_link_up(Time now, const LinkUp& up) {
   reported_.erase(up.peer);
   silent_since_.erase(up.peer);
   has_new_link_ = true;
+  // Every host has the same loopback addresses.
+  peer_.has_shared_address |= up.other_host && without_loopback(peer_.self.addresses).empty();
+  peer_.has_shared_address |= !up.addresses.empty() && up.addresses == peer_.self.addresses;
   constexpr std::uint32_t kind = wire::flag_register | wire::flag_guest | wire::flag_storage;
   const NodeEntry* known = peer_.nodes.find(up.peer);
   const bool is_listed =
@@ -166,21 +171,13 @@ void NodeWatch::watch_successor(Time now) {
   }
 }
 
-// Another peer runs at all addresses of the node, as after a restart without the data folder.
-bool NodeWatch::has_lost_address(const NodeEntry& node) const {
-  if (node.addresses.empty() || node.id == peer_.self.id) return false;
-  return node.addresses == peer_.self.addresses ||
-         std::ranges::any_of(peer_.links.all(), [&](const LinkInfo& link) {
-           return (link.flags & wire::flag_guest) == 0 && link.addresses == node.addresses;
-         });
-}
-
 void NodeWatch::review_entries(Time now) {
   std::vector<PeerId> replaced, returned;
   for (const auto& [id, node] : peer_.nodes.all()) {
     if (!node.down()) continue;
     const LinkInfo* link = peer_.links.find(id);
-    if (!link && has_lost_address(node) && peer_.may_forget(now, peer_.self.id, node)) replaced.push_back(id);
+    if (successor_at(peer_, id, node.addresses) && peer_.may_forget(now, peer_.self.id, node))
+      replaced.push_back(id);
     if (link && node.by_neighbour && (link->flags & wire::flag_register) == 0) returned.push_back(id);
   }
   for (const PeerId& id : replaced)

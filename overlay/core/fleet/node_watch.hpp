@@ -37,7 +37,6 @@ class NodeWatch {
   void report_down(Time now, const PeerId& id);
   void watch_successor(Time now);
   void review_entries(Time now);
-  [[nodiscard]] bool has_lost_address(const NodeEntry& node) const;
 
   PeerContext& peer_;
   std::map<PeerId, Time> probes_;    // each with its deadline

@@ -19,6 +19,7 @@ void OwnNode::start(Time now) {
   if (const NodeEntry* last = peer_.nodes.find(peer_.self.id); last && !last->by_neighbour) {
     runs_ = with_run(last->runs, last->run());
     last_seniority_ = last->seniority;
+    if (last->precedence().rank >= peer_.self.incarnation) rise_above(last->precedence());
     const bool is_member = last->is_storage_node() && last->remark.verdict < wire::NodeVerdict::forgetting;
     if (is_member && peer_.self.role == NodeRole::storage) seniority_ = last->seniority;
   }
@@ -27,13 +28,19 @@ void OwnNode::start(Time now) {
   sign(now, Durable::first);
 }
 
+void OwnNode::rise_above(const wire::Precedence& record) {
+  version_ = std::max(version_, wire::version_level_with(record));
+  peer_.rank = wire::precedence(peer_.self.incarnation, version_ + 1).rank;
+}
+
 void OwnNode::sign(Time now, Durable durable) {
   const Self& self = peer_.self;
+  const std::uint32_t flags = self.flags | (self.has_folder ? std::uint32_t{wire::flag_folder} : 0);
   const wire::NodeRecord record{
       .node = self.id,
       .name = self.name,
       .release = self.release,
-      .flags = is_store_usable_ ? self.flags : self.flags & ~std::uint32_t{wire::flag_storage},
+      .flags = is_store_usable_ ? flags : flags & ~std::uint32_t{wire::flag_storage},
       .stores = self.role == NodeRole::storage,
       .seniority = seniority_,
       .phase = phase_,
@@ -94,12 +101,17 @@ bool OwnNode::review(Time now) {
   const Incarnation own = peer_.self.incarnation;
   const bool was_old_copy = is_old_copy();
   const auto examine = [&](const wire::NodeRun& run) {
-    if (run.incarnation < own && !continues(runs_, run)) missed_ = std::max(missed_.value_or(run), run);
+    if (run.incarnation != own && !continues(runs_, run)) missed_ = std::max(missed_.value_or(run), run);
   };
   examine(listed->run());
   if (listed->missed) examine(listed->missed->run);
-  // A later run that is up is a clone. One that has ended means an old copy and a clock that is behind.
-  if (listed->incarnation > own && !listed->up() && !std::exchange(overtaken_, true)) missed_ = listed->run();
+  if (listed->incarnation != own && listed->precedence() > wire::precedence(own, version_) &&
+      rises_ < wire::rises_max) {
+    ++rises_;
+    peer_.fx.tell({TopicNotice::Kind::outranked, {}, {}, listed->precedence().rank.raw(), {}});
+    rise_above(listed->precedence());
+    sign(now, Durable::first);
+  }
 
   const NodeEntry::Remark& remark = listed->remark;
   const bool is_forgotten =
@@ -116,7 +128,7 @@ bool OwnNode::review(Time now) {
 
 void OwnNode::on_recovered(Time now) {
   if (!missed_) return;
-  if (missed_->incarnation < peer_.self.incarnation) runs_ = with_run(runs_, *missed_);
+  runs_ = with_run(runs_, *missed_);
   missed_.reset();
   sign(now, Durable::first);
 }

@@ -24,7 +24,8 @@ class OwnNode {
   void admit(Time now);
   // Self's addresses, attributes or keys have changed.
   void on_self_changed(Time now);
-  // Refutes a remark on this node. True: the data folder has just turned out to be an old copy.
+  // Refutes a remark on this node, and outranks the record of another run. True: the data folder has just
+  // turned out to be an old copy.
   [[nodiscard]] bool review(Time now);
   // The replicas have caught up since. The record names the missed run, which ends the matter.
   void on_recovered(Time now);
@@ -47,6 +48,8 @@ class OwnNode {
  private:
   enum class Durable : bool { no, first };
   void sign(Time now, Durable durable);
+  // The next records beat this one of another run.
+  void rise_above(const wire::Precedence& record);
 
   PeerContext& peer_;
   wire::NodePhase phase_ = wire::NodePhase::running;
@@ -55,7 +58,8 @@ class OwnNode {
   std::vector<std::byte> unstored_;
   std::uint64_t version_ = 0, seniority_ = 0, last_seniority_ = 0, since_us_ = 0, revision_ = 0;
   Time update_from_{};
-  bool started_ = false, outdated_ = false, overtaken_ = false, is_store_usable_ = true;
+  unsigned rises_ = 0;
+  bool started_ = false, outdated_ = false, is_store_usable_ = true;
 };
 
 }  // namespace boato

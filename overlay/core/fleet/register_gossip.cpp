@@ -51,7 +51,8 @@ NodeRegister::Merge merge_permitted(Time now, PeerContext& peer, Bytes statement
 }  // namespace
 
 bool RegisterGossip::merge(Time now, const LinkInfo& from, Bytes statements) {
-  const NodeRegister::Merge merged = merge_permitted(now, peer_, statements);
+  const NodeRegister::Merge merged = merge_permitted(now, peer_, strangers_.sift(now, from, statements));
+  strangers_.adopt_vouched(now);
   if (merged == NodeRegister::Merge::done) return true;
   peer_.fx.refuse(merged == NodeRegister::Merge::forged ? DropReason::forged : DropReason::malformed, from.id,
                   from.peer);
@@ -216,6 +217,7 @@ void RegisterGossip::sweep(Time now) {
   if (peer_.self.is_leaf()) return;
   pushed_ -= std::min<std::size_t>(pushed_, 1);
   announce(now);
+  strangers_.sweep(now);
   if (now >= pull_until_) pull_next(now);
   if (compare_at_ == never) compare_at_ = now + rng_.jitter(peer_.config.fleet.compare_every);
   if (informed_ && now < compare_at_) return;

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "overlay/core/base/peer_context.hpp"
+#include "overlay/core/fleet/stranger_nodes.hpp"
 
 #include <map>
 #include <set>
@@ -39,6 +40,7 @@ class RegisterGossip {
   // Call it every second.
   void sweep(Time now);
   void fetch_if_wanted(Time now);
+  [[nodiscard]] StrangerNodes& strangers() { return strangers_; }
 
  private:
   void pull(Time now, LinkId link, std::uint32_t first);
@@ -47,6 +49,7 @@ class RegisterGossip {
   void announce(Time now);
 
   PeerContext& peer_;
+  StrangerNodes strangers_{peer_};
   mutable bool is_wanted_ = false;
   Time wanted_until_{};
   Rng rng_;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/inspect/readiness.hpp"
 
+#include "overlay/core/base/address_evidence.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/base/topic_table.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
@@ -25,7 +26,7 @@ std::optional<Recovery> pending_replacement(const PeerContext& peer, const Topic
   if (disk && (peer.self.flags & wire::flag_storage) == 0) return std::nullopt;
   if (record.replicas.size() == 1 || record.replicas.has(peer.self.id) ||
       std::ranges::none_of(record.replicas.voters(), [&](const PeerId& replica) {
-        return successor_of(peer, record, replica) == peer.self.id;
+        return successor_at(peer, replica, record.addresses_of(replica)) == peer.self.id;
       }))
     return std::nullopt;
   const std::size_t reachable = linked_replicas(peer, record);

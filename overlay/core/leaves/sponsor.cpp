@@ -76,6 +76,15 @@ void Sponsor::admit(Time now, TopicState& topic, const LinkInfo& link) {
                     peer_.fx);
   rosters_.apply_roster_changes(now, topic);
   const MemberRecord* entry = topic.members().find(link.peer);
+  // An entry of another run of the leaf has precedence. The leaf signs one above it, and joins again.
+  const Gone* gone = entry ? nullptr : topic.members().find_gone(link.peer);
+  if (const MemberRecord* other = gone ? gone->last : entry;
+      other && other->incarnation != link.incarnation && (link.flags & wire::flag_ranks) != 0) {
+    peer_.fx.send(link.id, Flow::control, wire::LeafRoster{topic.tag, wire::LeafAnswer::change},
+                  peer_.slabs.copy(other->statement()));
+    peer_.fx.send(link.id, Flow::control, wire::LeafRoster{topic.tag, wire::LeafAnswer::closed});
+    entry = nullptr;
+  }
   if (!entry) return detach(topic, link.peer, now + sponsor_stays_least);
   send_roster(topic, link.id, leaf.wishes);
   attach(topic, link, *entry, (leaf.wishes & wire::leaf_resumes) != 0);

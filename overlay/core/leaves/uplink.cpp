@@ -117,6 +117,9 @@ void Uplink::on(Time now, const LinkInfo& from, const wire::LeafRoster& message,
   if (message.answer == wire::LeafAnswer::unknown) return on_unknown(now, *topic);
   if (message.answer == wire::LeafAnswer::closed) {
     topic->sponsor.parent = {};
+    // The parent refuses every attempt while a clone of this leaf has precedence.
+    Time& retry_at = topic->sponsor.retry_at;
+    retry_at = retry_at == Time{} ? now : now + peer_.rng.jitter(leaf_rejoin_after);
   } else if (message.answer == wire::LeafAnswer::refused) {
     const TopicRecord* record = peer_.directory.find(topic->tag);
     topic->roster().end_sponsorship(now, rosters_.own_entry(*topic),

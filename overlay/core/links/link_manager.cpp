@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/links/link_manager.hpp"
 
+#include "overlay/core/base/address_evidence.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/links/relay_driver.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
@@ -160,7 +161,9 @@ void LinkManager::report_link_down(Time now, TopicState& topic, const LinkInfo& 
   topics_.schedule_sequencer(topic);
 }
 
-void LinkManager::on_dial_failed(Time now, const DialWish& dial) {
+void LinkManager::on_dial_failed(Time now, const DialWish& failed) {
+  DialWish dial = failed;
+  dial.vacant = proves_vacancy(peer_, failed);
   peer_.fx.count(Counter::dials_failed);
   peer_.dialer.on_result(now, dial, false);
   peer_.membership.on_dial_failed(now, dial, peer_.fx);

@@ -27,7 +27,7 @@ class LinkManager {
   void refuse(Time now, const LinkUp& up);
   // False: the link is unknown, because it has already lost to another link to the same peer.
   bool on_link_down(Time now, LinkId id, CloseReason why);
-  void on_dial_failed(Time now, const DialWish& dial);
+  void on_dial_failed(Time now, const DialWish& failed);
   void on_backlog(Time now, LinkId id, const LinkBacklog& backlog);
   // False: the dial may have failed by this peer's own congestion.
   [[nodiscard]] bool is_evidence(Time now, const DialWish& failed) const {

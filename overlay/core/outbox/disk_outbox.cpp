@@ -3,8 +3,10 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/parse/restore_topic.hpp"
 #include "overlay/past/reading.hpp"
 #include "overlay/roster/roster_machine.hpp"
+#include "overlay/wire/contract.hpp"
 
 #include <algorithm>
 #include <array>
@@ -18,6 +20,13 @@ constexpr std::uint64_t outbox_window = std::uint64_t{512} << 10,
                         outbox_window_congested = std::uint64_t{64} << 10;
 constexpr Duration outbox_resend_after = std::chrono::seconds{3},
                    outbox_ask_every = std::chrono::milliseconds{250};
+
+constexpr Duration outbox_stalled_after = std::chrono::seconds{60};
+
+// In an ordered log, a stream has its numbers before the next one is sent.
+bool is_plain_fifo(const Contract& contract) {
+  return contract.order == Order::fifo && !wire::is_decided(contract);
+}
 
 bool reaches_replica_quorum(const TopicState& topic) {
   return topic.replication->links.reachable() >= topic.replication->set.quorum();
@@ -45,7 +54,7 @@ void DiskOutbox::recover(std::vector<StoredTopic>& stored) {
     if (!log) return false;
     const TopicTag tag = tag_of(log->topic());
     active_.insert(tag);
-    entries_.emplace(tag, Entry{std::move(*log)});
+    entries_.emplace(tag, Entry{std::move(*log)}).first->second.awaits_restore = true;
     return true;
   });
 }
@@ -68,7 +77,8 @@ bool DiskOutbox::takes(const TopicState& topic) const {
 
 bool DiskOutbox::holds_back(const TopicState& topic) const {
   const auto at = entries_.find(topic.tag);
-  if (at != entries_.end() && at->second.log.has_unsent()) return true;
+  if (at != entries_.end() && (at->second.log.has_unsent() || at->second.awaits_restore)) return true;
+  if (follows_moved(topic.tag)) return true;
   if (topic.roster().has_sponsor() && !topic.multicast.caster().entry()) return true;
   // The members on this side of a partition go on getting events, as far as memory allows.
   return !reaches_replica_quorum(topic) &&
@@ -77,17 +87,21 @@ bool DiskOutbox::holds_back(const TopicState& topic) const {
 
 bool DiskOutbox::has_room(const TopicState& topic, bool for_little) const {
   const auto at = entries_.find(topic.tag);
-  return (at == entries_.end() || at->second.log.unsynced_bytes() < outbox_unsynced_max) &&
+  return (at == entries_.end() ||
+          (at->second.log.unsynced_bytes() < outbox_unsynced_max && !at->second.log.has_moved_current())) &&
          (holds_back(topic) || publisher_.has_room(topic.tag, for_little));
 }
 
 bool DiskOutbox::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
   BOATO_CHECK(first == next(last_accepted(topic)));
-  const bool waits = holds_back(topic);
   if (!entries_.contains(topic.tag))
     entries_.emplace(topic.tag, Entry{OutboxLog{journal_, peer_.self, topic.id, topic.name}});
+  follow_topic(now, entries_.at(topic.tag));
+  const bool waits = holds_back(topic);
   OutboxLog& log = entries_.at(topic.tag).log;
-  const EventRef bytes = publisher_.sign(now, topic, batch, first);
+  const bool names_predecessor = first == Seq{1} && is_plain_fifo(topic.contract());
+  const EventRef bytes =
+      publisher_.sign(now, topic, batch, first, names_predecessor ? log.predecessor() : std::nullopt);
   log.append(bytes);
   active_.insert(topic.tag);
   if (!waits) return publisher_.send(now, topic, log.take_next(peer_.slabs));
@@ -128,7 +142,7 @@ void DiskOutbox::make_room() {
     OutboxLog* oldest = nullptr;
     for (const TopicTag tag : active_) {
       OutboxLog& log = entries_.at(tag).log;
-      const TopicState* topic = topics_.find(tag);
+      const TopicState* topic = topics_.find(entries_.at(tag).destination());
       if (topic && !topic->ordering && log.bytes() > 0 &&
           (!oldest || log.view().oldest_us < oldest->view().oldest_us))
         oldest = &log;
@@ -137,18 +151,62 @@ void DiskOutbox::make_room() {
   }
 }
 
+// --- Following a topic.
+
+void DiskOutbox::follow_topic(Time now, Entry& entry) {
+  OutboxLog& log = entry.log;
+  const TopicRecord* record = peer_.directory.find(log.name());
+  const TopicTag before = entry.destination();
+  const auto is_own = [&](TopicTag tag) { return tag == before || tag == tag_of(log.topic()); };
+  if (!record || record->contract.durability != Durability::disk ||
+      (!is_own(record->tag) && !is_own(record->succeeds)))
+    return;
+  if (log.set_home(record->id, record->genesis_hash, is_plain_fifo(record->contract))) {
+    if (before != record->tag && std::exchange(entry.holds_topic, false) && topics_.find(before))
+      manager_.close(now, before, Use::publish, std::nullopt);
+    if (const TopicState* topic = topics_.find(record->tag)) log.resume_current(topic->own_stream.last());
+    entry.held.clear();
+    entry.decided.clear();
+    entry.resends = 0;
+    entry.progress_at = never;
+    entry.awaits_restore = true;
+  }
+  // The restore must be the only publisher, because it gives the events of the backup their former numbers.
+  entry.awaits_restore =
+      entry.awaits_restore && record->is_restored() &&
+      (!(peer_.self.is_leaf() ? peer_.watches.want(now, restore_topic) : peer_.bootstrapped()) ||
+       peer_.directory.find(restore_topic));
+}
+
+bool DiskOutbox::follows_moved(TopicTag topic) const {
+  return std::ranges::any_of(active_, [&](TopicTag tag) {
+    const Entry& entry = entries_.at(tag);
+    return tag != topic && entry.destination() == topic && !entry.log.empty();
+  });
+}
+
+DiskOutbox::Entry* DiskOutbox::sender_to(TopicTag topic) {
+  for (const TopicTag tag : active_)
+    if (Entry& entry = entries_.at(tag); tag != topic && entry.destination() == topic && !entry.log.empty())
+      return &entry;
+  return active_.contains(topic) ? &entries_.at(topic) : nullptr;
+}
+
 // --- Sending.
 
 void DiskOutbox::finish_step(Time now) {
   if (active_.empty()) return;
   make_room();
+  for (const TopicTag tag : active_) follow_topic(now, entries_.at(tag));
   std::erase_if(active_, [&](TopicTag tag) { return !advance(now, tag, entries_.at(tag)); });
 }
 
-std::string DiskOutbox::obstacle(Time now, TopicTag tag, const Entry& entry) const {
+std::string DiskOutbox::obstacle(Time now, const Entry& entry) const {
+  const TopicTag tag = entry.destination();
   const TopicRecord* record = peer_.directory.find(tag);
   if (!record)
     return peer_.directory.find_removed(tag) || peer_.bootstrapped() ? "the topic was removed" : "";
+  if (peer_.directory.find(record->name) != record) return "another topic has taken its name";
   if (record->contract.durability != Durability::disk)
     return "an older declaration has made it a memory topic";
   const Rights* rights = peer_.access.valid_grant(now, peer_.self.id);
@@ -163,12 +221,34 @@ std::string DiskOutbox::obstacle(Time now, TopicTag tag, const Entry& entry) con
   return {};
 }
 
-bool DiskOutbox::advance(Time now, TopicTag tag, Entry& entry) {
+void DiskOutbox::watch_progress(Time now, Entry& entry) const {
+  const OutboxLog::Backlog* stream = entry.log.front();
+  const auto progress =
+      stream ? std::pair{stream->incarnation, stream->released} : std::pair<Incarnation, Seq>{};
+  if (!stream || peer_.membership.active().empty())
+    entry.progress_at = never;
+  else if (std::exchange(entry.progress, progress) != progress || entry.progress_at == never ||
+           std::ranges::any_of(peer_.links.all(), &LinkInfo::congested))
+    entry.progress_at = now;
+}
+
+// It reports what no rule of obstacle() explains. The outbox keeps trying.
+std::string DiskOutbox::stall(Time now, const Entry& entry) const {
+  if (entry.progress_at == never || now - entry.progress_at < outbox_stalled_after) return {};
+  const TopicState* topic = topics_.find(entry.destination());
+  if (entry.awaits_restore) return "a restore is unfinished";
+  if (!topic || !topic->on_disk()) return "this peer cannot open the topic";
+  return reaches_replica_quorum(*topic) ? "the replicas have confirmed none of them for a minute"
+                                        : "no majority of the replicas has been reachable for a minute";
+}
+
+bool DiskOutbox::advance(Time now, TopicTag own, Entry& entry) {
   OutboxLog& log = entry.log;
+  const TopicTag tag = entry.destination();
   const TopicRecord* record = peer_.directory.find(tag);
   if (!record && peer_.self.is_leaf() && !log.empty()) peer_.watches.want(now, log.name());
   entry.holds_topic = entry.holds_topic && topics_.find(tag);
-  if (record && !log.empty() && !peer_.leaving && obstacle(now, tag, entry).empty()) {
+  if (record && !log.empty() && !peer_.leaving && obstacle(now, entry).empty()) {
     if (TopicState* opened =
             entry.holds_topic ? nullptr : manager_.ensure_open(now, *record, peer_.self.id)) {
       entry.holds_topic = true;
@@ -180,10 +260,12 @@ bool DiskOutbox::advance(Time now, TopicTag tag, Entry& entry) {
         log.release(Seq{topic->own_stream.last().raw() - topic->replication->settling.unsettled()});
       else
         settle_earlier(now, *topic, entry);
-      send_backlog(now, *topic, entry);
+      if (!entry.awaits_restore && (own == tag ? !follows_moved(tag) : sender_to(tag) == &entry))
+        send_backlog(now, *topic, entry);
     }
   }
   log.run(now, peer_.fx);
+  watch_progress(now, entry);
   if (const OutboxLog::Backlog* current = log.current();
       current && entry.reported < std::max(current->synced, current->released)) {
     entry.reported = std::max(current->synced, current->released);
@@ -227,9 +309,10 @@ void DiskOutbox::send_earlier(Time now, TopicState& topic, const EventRef& batch
 }
 
 void DiskOutbox::on(Time now, const LinkInfo& from, const wire::Held& message) {
-  const TopicRecord* record = active_.contains(message.topic) ? peer_.directory.find(message.topic) : nullptr;
+  Entry* sender = sender_to(message.topic);
+  const TopicRecord* record = sender ? peer_.directory.find(message.topic) : nullptr;
   if (!record || !record->replicas.has(from.peer) || message.configuration > record->configuration()) return;
-  Entry& entry = entries_.at(message.topic);
+  Entry& entry = *sender;
   if (entry.log.front() == entry.log.current()) return;
   std::erase_if(entry.held, [&](const auto& word) { return !peer_.links.find(word.first.second); });
   HaveReader reader{message.streams};
@@ -241,18 +324,20 @@ void DiskOutbox::on(Time now, const LinkInfo& from, const wire::Held& message) {
 }
 
 void DiskOutbox::on(Time, const LinkInfo& from, const wire::Decided& message) {
-  const TopicRecord* record = active_.contains(message.topic) ? peer_.directory.find(message.topic) : nullptr;
+  Entry* sender = sender_to(message.topic);
+  const TopicRecord* record = sender ? peer_.directory.find(message.topic) : nullptr;
   if (!record || message.asks || !record->replicas.has(from.peer)) return;
   HaveReader reader{message.streams};
   for (HaveEntry stream; reader.next(stream);) {
-    Seq& decided = entries_.at(message.topic).decided[stream.tag];
+    Seq& decided = sender->decided[stream.tag];
     decided = std::max(decided, stream.runs.empty() ? stream.upto : stream.runs[0].last);
   }
 }
 
 void DiskOutbox::settle_earlier(Time now, const TopicState& topic, Entry& entry) {
   const OutboxLog::Backlog& stream = *entry.log.front();
-  const StreamTag tag = peer_.stream_tag(topic.id, {peer_.self.id, stream.incarnation});
+  const StreamTag tag = peer_.stream_tag(topic.id, {peer_.self.id, stream.sent_as()});
+  const auto unmoved = [&](Seq seq) { return Seq{seq.raw() + stream.base().raw()}; };
   const wire::ReplicaSet& replicas = topic.replication->set;
   std::vector<Seq> held;
   std::vector<LinkId> links;
@@ -263,14 +348,14 @@ void DiskOutbox::settle_earlier(Time now, const TopicState& topic, Entry& entry)
       entry.resend_at = std::max(entry.resend_at, now + outbox_resend_after);
   }
   std::ranges::sort(held, std::greater{});
-  Seq stored = held[replicas.quorum() - 1];
+  Seq stored = unmoved(held[replicas.quorum() - 1]);
   if (stored < stream.sent && now >= entry.resend_at && links.size() >= replicas.quorum()) {
     ++entry.resends;
     entry.resend_at = never;
     entry.log.rewind(stored);
   }
   // A leader that lags could number the next stream first.
-  if (topic.ordering && stored >= stream.last && entry.decided[tag] < stream.last) {
+  if (topic.ordering && stored >= stream.last && unmoved(entry.decided[tag]) < stream.last) {
     stored = seq_before(stream.last);
     if (now >= entry.ask_at && !links.empty()) {
       entry.ask_at = now + outbox_ask_every;
@@ -285,10 +370,10 @@ void DiskOutbox::settle_earlier(Time now, const TopicState& topic, Entry& entry)
 
 bool DiskOutbox::is_nearly_done(Time now) const {
   return std::ranges::any_of(active_, [&](TopicTag tag) {
-    const TopicState* topic = topics_.find(tag);
     const Entry& entry = entries_.at(tag);
+    const TopicState* topic = topics_.find(entry.destination());
     return topic && topic->on_disk() && !entry.log.has_unsent() && reaches_replica_quorum(*topic) &&
-           obstacle(now, tag, entry).empty();
+           obstacle(now, entry).empty();
   });
 }
 
@@ -302,7 +387,8 @@ std::vector<OutboxView> DiskOutbox::views(Time now) const {
   std::vector<OutboxView> all;
   for (const auto& [tag, entry] : entries_) {
     OutboxView view = entry.log.view();
-    if (view.events > 0) view.obstacle = obstacle(now, tag, entry);
+    if (view.events > 0) view.obstacle = obstacle(now, entry);
+    if (view.events > 0 && view.obstacle.empty()) view.obstacle = stall(now, entry);
     if (view.events > 0 || view.dropped > 0) all.push_back(std::move(view));
   }
   return all;
@@ -315,10 +401,13 @@ std::optional<ReadWish> DiskOutbox::read_after(TopicTag tag, Incarnation incarna
   return wish;
 }
 
-void DiskOutbox::discard(TopicTag tag) {
+void DiskOutbox::discard(Time now, TopicTag tag) {
   const auto at = entries_.find(tag);
   if (at == entries_.end()) return;
-  if (peer_.directory.find(tag)) {
+  const TopicRecord* record = peer_.directory.find(at->second.destination());
+  if (record && record == peer_.directory.find(record->name)) {
+    // The empty events that stand for dropped ones would be stuck as well, and block those behind them.
+    if (!stall(now, at->second).empty()) at->second.log.drop_earlier();
     while (at->second.log.drop_oldest()) {
     }
     return;

@@ -4,6 +4,7 @@
 // Every own batch of a disk topic is written to an OutboxLog. It is sent at once if nothing waits before it.
 // Otherwise it follows the backlog, in a window that leaves the link to other topics. The stream of an
 // earlier incarnation is sent under its own IDs, and is complete at a quorum before the next one begins.
+// The outbox follows its topic into a restore, and waits until the restore has ended.
 #pragma once
 
 #include "overlay/core/outbox/outbox_log.hpp"
@@ -44,7 +45,7 @@ class DiskOutbox {
   // Starts a read of the events behind this one. Its answer has OutboxLog::export_reader. Empty: there are
   // none.
   std::optional<ReadWish> read_after(TopicTag tag, Incarnation incarnation, Seq seq);
-  void discard(TopicTag tag);
+  void discard(Time now, TopicTag tag);
 
  private:
   struct Entry {
@@ -56,12 +57,26 @@ class DiskOutbox {
     std::map<StreamTag, Seq> decided{};
     Time resend_at{}, ask_at{};
     unsigned resends = 0;
+    bool awaits_restore = false;
+    // While the peer has a neighbour: when the replicas last confirmed anything, and what that was.
+    Time progress_at = never;
+    std::pair<Incarnation, Seq> progress{};
+
+    [[nodiscard]] TopicTag destination() const { return tag_of(log.destination()); }
   };
 
+  // The outbox whose earlier streams go to this topic, or null.
+  [[nodiscard]] Entry* sender_to(TopicTag topic);
+  // An outbox of an earlier topic of the name has events for this one.
+  [[nodiscard]] bool follows_moved(TopicTag topic) const;
+  void follow_topic(Time now, Entry& entry);
+  void watch_progress(Time now, Entry& entry) const;
+  [[nodiscard]] std::string stall(Time now, const Entry& entry) const;
+
   [[nodiscard]] bool holds_back(const TopicState& topic) const;
-  [[nodiscard]] std::string obstacle(Time now, TopicTag tag, const Entry& entry) const;
+  [[nodiscard]] std::string obstacle(Time now, const Entry& entry) const;
   // False: the topic has nothing left in the outbox.
-  bool advance(Time now, TopicTag tag, Entry& entry);
+  bool advance(Time now, TopicTag own, Entry& entry);
   void settle_earlier(Time now, const TopicState& topic, Entry& entry);
   void send_backlog(Time now, const TopicState& topic, Entry& entry);
   void send_earlier(Time now, TopicState& topic, const EventRef& batch);

@@ -2,7 +2,9 @@
 #include "overlay/core/outbox/outbox_log.hpp"
 
 #include "overlay/base/bytes.hpp"
+#include "overlay/base/mix.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/core/outbox/moved_batch.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/wire/condition.hpp"
 
@@ -13,7 +15,6 @@
 namespace boato {
 namespace {
 
-constexpr std::string_view outbox_format = "boato-outbox-1";
 constexpr std::uint64_t outbox_chunk_bytes = std::uint64_t{8} << 10;
 constexpr Duration outbox_store_retry = std::chrono::seconds{1};
 
@@ -27,47 +28,89 @@ OutboxLog::OutboxLog(Journal& journal, const Self& self, const TopicId& topic, s
       name_{std::move(name)},
       slot_{journal.open(store_id_, {.pinned = true})} {}
 
-bool OutboxLog::is_one(const StoredTopic& stored) { return stored.genesis.starts_with(outbox_format); }
+bool OutboxLog::is_one(const StoredTopic& stored) { return is_outbox_record(stored.genesis); }
 
 std::optional<OutboxLog> OutboxLog::recover(Journal& journal, const Self& self, const StoredTopic& stored) {
   if (!is_one(stored)) return std::nullopt;
-  ByteReader in{boato::bytes(stored.genesis).subspan(outbox_format.size())};
-  TopicId topic;
-  for (auto& part : topic.raw) part = in.be<std::uint8_t>();
-  OutboxLog log{journal, self, topic, std::string{text(in.bytes(in.be<std::uint16_t>()))}};
-  std::map<Incarnation, Seq> acknowledged;
-  while (in.ok() && in.left() > 0) {
-    const Incarnation incarnation{in.be<std::uint64_t>()};
-    acknowledged[incarnation] = Seq{in.be<std::uint64_t>()};
-  }
+  OutboxRecord record = decode_outbox_record(stored.genesis);
+  OutboxLog log{journal, self, record.topic, record.name};
+  log.destination_ = record.destination;
+  log.home_ = record.home;
+  std::vector<StoredStream> streams = stored.streams;
+  std::ranges::sort(streams, {}, [](const StoredStream& stream) { return stream.key.incarnation; });
   // Events above a hole have had no receipt.
-  for (const StoredStream& stream : stored.streams) {
+  for (const StoredStream& stream : streams) {
+    const auto& [acknowledged, move] = record.streams[stream.key.incarnation];
     const Seq last = std::max(stream.floor, stream.upto);
-    const Seq released = acknowledged.try_emplace(stream.key.incarnation, stream.floor).first->second;
-    if (released < last)
-      log.streams_.push_back(
-          {stream.key.incarnation, released, stream.floor, stream.floor, last, last, released});
+    const Seq released = std::max(acknowledged.value_or(stream.floor), move ? move->base : Seq{});
+    log.streams_.push_back({stream.key.incarnation, released, stream.floor, stream.floor, last, last,
+                            released, stream.key.publisher, move});
+    if (released < last) continue;
+    if (log.delivered_)
+      journal.forget_stream(log.slot_, log.store_id_,
+                            {log.delivered_->publisher, log.delivered_->incarnation});
+    log.delivered_ = std::move(log.streams_.back());
+    log.streams_.pop_back();
   }
-  std::ranges::sort(log.streams_, {}, &Backlog::incarnation);
   return log;
 }
 
 void OutboxLog::save_record() {
-  std::vector<std::byte> buffer(outbox_format.size() + sizeof topic_ + 2 + name_.size() +
-                                16 * streams_.size());
-  ByteWriter out{buffer};
-  out.bytes(boato::bytes(outbox_format));
-  out.bytes(boato::view(topic_));
-  out.be(static_cast<std::uint16_t>(name_.size()));
-  out.bytes(boato::bytes(name_));
-  for (const Backlog& stream : streams_) {
-    if (stream.floor <= stream.released) continue;
-    out.be(stream.incarnation.raw());
-    out.be(stream.released.raw());
-  }
+  OutboxRecord record{topic_, name_, destination_, home_};
+  if (delivered_ && delivered_->move) record.streams[delivered_->incarnation].move = delivered_->move;
+  for (const Backlog& stream : streams_)
+    if (const bool has_dropped = stream.floor > stream.released; has_dropped || stream.move)
+      record.streams[stream.incarnation] = {has_dropped ? std::optional{stream.released} : std::nullopt,
+                                            stream.move};
   LogMeta meta;
-  meta.config = text(out.written());
+  meta.config = encode_outbox_record(record);
   journal_.save(slot_, std::move(meta), {}, 0);
+}
+
+// --- Moving.
+
+wire::Cause OutboxLog::last_event_of(const Backlog& stream) const {
+  return {wire::stream_tag(*self_.crypto, destination_, self_.id, stream.sent_as()),
+          Seq{stream.last.raw() - stream.base().raw()}};
+}
+
+std::optional<wire::Cause> OutboxLog::predecessor() const {
+  if (current() || (streams_.empty() && !delivered_)) return std::nullopt;
+  return last_event_of(streams_.empty() ? *delivered_ : streams_.back());
+}
+
+bool OutboxLog::set_home(const TopicId& destination, const Digest& genesis, bool is_fifo) {
+  if (std::exchange(genesis_, genesis) == genesis) return false;
+  const Digest home =
+      self_.crypto->hash(personal("boato/1 home"), std::array{boato::view(genesis), boato::view(self_.id)});
+  // Release 0.4.0 has not stored the home.
+  const auto is_foreign = [&](const Backlog& stream) { return stream.publisher != self_.id; };
+  const bool moves = home_ == Digest{}
+                         ? destination != destination_ || std::ranges::any_of(streams_, is_foreign)
+                         : home_ != home;
+  if (std::exchange(home_, home) == home) return false;
+  destination_ = destination;
+  wire::Cause before{};
+  for (Backlog& stream : streams_) {
+    if (!moves || (&stream == current() && destination == topic_)) continue;
+    // Numbers that begin again need another incarnation, which also depends on where they begin.
+    constexpr std::uint64_t aliases = 4096;
+    const bool keeps_ids = stream.released == Seq{} && stream.incarnation != self_.incarnation;
+    const std::uint64_t step = keeps_ids ? 0 : 1 + mix(stream.released.raw()) % aliases;
+    const std::uint64_t own = stream.incarnation.raw();
+    stream.move = {Incarnation{own > step ? own - step : own + step}, stream.released,
+                   is_fifo ? before : wire::Cause{}};
+    stream.sent = stream.released;
+    before = last_event_of(stream);
+  }
+  if (moves) loaded_.clear();
+  if (empty() && !current()) streams_.clear();
+  save_record();
+  return moves;
+}
+
+void OutboxLog::resume_current(Seq sent) {
+  if (current()) streams_.back().sent = std::clamp(sent, streams_.back().released, streams_.back().last);
 }
 
 // --- State.
@@ -79,7 +122,9 @@ bool OutboxLog::empty() const {
 }
 
 const OutboxLog::Backlog* OutboxLog::current() const {
-  return !streams_.empty() && streams_.back().incarnation == self_.incarnation ? &streams_.back() : nullptr;
+  return !streams_.empty() && streams_.back().incarnation == self_.incarnation && !streams_.back().move
+             ? &streams_.back()
+             : nullptr;
 }
 
 bool OutboxLog::has_unsent() const {
@@ -124,7 +169,7 @@ void OutboxLog::append(const EventRef& bytes) {
   // The stream has had other events if its topic was in memory for a while.
   if (current() && empty() && current()->last != before) streams_.clear();
   if (!current()) {
-    streams_.push_back({self_.incarnation, before, {}, before, before, before, before});
+    streams_.push_back({self_.incarnation, before, {}, before, before, before, before, self_.id});
     save_record();
     if (before > Seq{}) raise_floor(streams_.back(), before);
   }
@@ -188,7 +233,8 @@ void OutboxLog::on_store_replaced() {
 // --- Reading.
 
 ReadWish OutboxLog::read_of(const Backlog& stream, Seq after) const {
-  return {{}, tag_of(topic_), store_id_, reader, {{self_.id, stream.incarnation, after, stream.synced}}};
+  return {
+      {}, tag_of(topic_), store_id_, reader, {{stream.publisher, stream.incarnation, after, stream.synced}}};
 }
 
 std::optional<ReadWish> OutboxLog::read_after(Incarnation incarnation, Seq seq) const {
@@ -257,13 +303,15 @@ EventRef OutboxLog::sign_expired(const Backlog& stream, SeqRange events, SlabPoo
   wire::BatchBuilder batch{
       slabs.take(wire::batch_header_bytes + count * wire::BatchBuilder::event_bytes(event))};
   while (batch.count() < count) BOATO_CHECK(batch.add(event));
-  return batch.finish({self_.crypto, self_.secret, &self_.network, &topic_, self_.id, stream.incarnation,
-                       events.first, true});
+  return batch.finish({self_.crypto, self_.secret, &self_.network, &topic_, stream.publisher,
+                       stream.incarnation, events.first, true});
 }
 
 EventRef OutboxLog::take_next(SlabPool& slabs) {
   Backlog* stream = front();
   if (!stream || stream->sent >= stream->last || stream->indexed < stream->last) return {};
+  // After a crash, the stream must not get other IDs than those that the replicas have seen.
+  if (stream->move && journal_.is_saving(slot_)) return {};
   EventRef batch;
   if (stream->sent < stream->floor) {
     loaded_.clear();
@@ -277,8 +325,9 @@ EventRef OutboxLog::take_next(SlabPool& slabs) {
             })->bytes;
   }
   wants_batches_ = !batch;
-  if (batch) stream->sent = wire::view_of(batch.bytes()).last();
-  return batch;
+  if (!batch) return {};
+  stream->sent = wire::view_of(batch.bytes()).last();
+  return stream->move ? sign_moved(self_, destination_, *stream->move, batch, slabs) : batch;
 }
 
 void OutboxLog::rewind(Seq upto) {
@@ -293,7 +342,7 @@ void OutboxLog::raise_floor(Backlog& stream, Seq floor) {
   stream.indexed = std::max(stream.indexed, floor);
   for (; !stream.chunks.empty() && stream.chunks.front().last <= floor; stream.chunks.pop_front())
     bytes_ -= stream.chunks.front().bytes;
-  journal_.raise_floor(slot_, store_id_, {self_.id, stream.incarnation}, floor);
+  journal_.raise_floor(slot_, store_id_, {stream.publisher, stream.incarnation}, floor);
   pop_synced();
 }
 
@@ -311,10 +360,26 @@ void OutboxLog::release(Seq upto) {
     raise_floor(stream, floor);
     journal_.defer_last();
   }
-  if (upto < stream.last || &stream == current()) return;
-  journal_.forget_stream(slot_, store_id_, {self_.id, stream.incarnation});
+  if (upto == stream.last && &stream != current()) pop_stream();
+}
+
+void OutboxLog::pop_stream() {
+  if (delivered_) journal_.forget_stream(slot_, store_id_, {delivered_->publisher, delivered_->incarnation});
+  delivered_ = std::move(streams_.front());
   streams_.pop_front();
   loaded_.clear();
+}
+
+void OutboxLog::drop_earlier() {
+  while (front() && front() != current()) {
+    const Backlog& stream = *front();
+    dropped_ += stream.last.raw() - std::max(stream.floor, stream.released).raw();
+    const StreamKey key{stream.publisher, stream.incarnation};
+    release(stream.last);
+    journal_.forget_stream(slot_, store_id_, key);
+    delivered_.reset();
+  }
+  journal_.end_deferral();
 }
 
 bool OutboxLog::drop_oldest() {

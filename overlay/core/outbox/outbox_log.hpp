@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // The own events of one topic that no quorum holds yet, as a log in this peer's store.
 //
-// The log has one stream for each incarnation. Its floor rises as the replicas acknowledge. Its record has
-// the format boato-outbox-1: that name, the topic's id, the length of its name in two bytes, the name, and
-// for each stream with dropped events its incarnation and its last acknowledged number.
+// The log has one stream for each incarnation. Its floor rises as the replicas acknowledge. If other
+// replicas take the place of those, or the peer gets another identity, the earlier streams are moved: they
+// stay in the store as they are, and are signed again when they are sent.
 #pragma once
 
+#include "overlay/core/outbox/outbox_record.hpp"
 #include "overlay/core/outbox/outbox_view.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/replica/journal.hpp"
@@ -32,7 +33,13 @@ class OutboxLog {
     Seq indexed;   // The chunks reach up to here.
     Seq synced, last;
     Seq sent;
+    PeerId publisher;  // in the store
+    std::optional<StreamMove> move{};
     std::deque<Chunk> chunks{};
+
+    // The replicas know the stream by this incarnation, and its events by numbers that are lower by base().
+    [[nodiscard]] Incarnation sent_as() const { return move ? move->incarnation : incarnation; }
+    [[nodiscard]] Seq base() const { return move ? move->base : Seq{}; }
   };
 
   OutboxLog(Journal& journal, const Self& self, const TopicId& topic, std::string name);
@@ -42,6 +49,8 @@ class OutboxLog {
   [[nodiscard]] static bool is_one(const StoredTopic& stored);
 
   [[nodiscard]] const TopicId& topic() const { return topic_; }
+  // The topic that gets the events. It differs from topic() if a restore has given the name another id.
+  [[nodiscard]] const TopicId& destination() const { return destination_; }
   [[nodiscard]] const std::string& name() const { return name_; }
   // The oldest stream that has events, or null.
   [[nodiscard]] Backlog* front();
@@ -53,6 +62,18 @@ class OutboxLog {
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t unsynced_bytes() const { return unsynced_bytes_; }
   [[nodiscard]] OutboxView view() const;
+
+  // The last event before this incarnation's stream, unless that stream has begun.
+  [[nodiscard]] std::optional<wire::Cause> predecessor() const;
+  // The events go to this declaration from now on. True if they went to another one before. `is_fifo`: the
+  // moved streams name their predecessors.
+  bool set_home(const TopicId& destination, const Digest& genesis, bool is_fifo);
+  // The new replicas have this incarnation's stream up to here, or skip it.
+  void resume_current(Seq sent);
+  // The stream of this incarnation was moved, so it cannot continue before it is delivered.
+  [[nodiscard]] bool has_moved_current() const {
+    return !streams_.empty() && streams_.back().incarnation == self_.incarnation && !current();
+  }
 
   void append(const EventRef& batch);
   // Submits the writes and the read that are due.
@@ -70,6 +91,8 @@ class OutboxLog {
   void release(Seq upto);
   // False if nothing is left to drop.
   bool drop_oldest();
+  // Deletes the streams of earlier incarnations, without telling the replicas.
+  void drop_earlier();
   // Nothing if no event follows.
   [[nodiscard]] std::optional<ReadWish> read_after(Incarnation incarnation, Seq seq) const;
   void erase() { journal_.drop(slot_); }
@@ -87,12 +110,17 @@ class OutboxLog {
   void on_scanned(Backlog& stream, const ReadAnswer& answer);
   void raise_floor(Backlog& stream, Seq floor);
   void pop_synced();
+  void pop_stream();
+  [[nodiscard]] wire::Cause last_event_of(const Backlog& stream) const;
   [[nodiscard]] ReadWish read_of(const Backlog& stream, Seq after) const;
   [[nodiscard]] EventRef sign_expired(const Backlog& stream, SeqRange events, SlabPool& slabs) const;
 
   Journal& journal_;
   const Self& self_;
-  TopicId topic_, store_id_;
+  TopicId topic_, store_id_, destination_ = topic_;
+  Digest home_{}, genesis_{};
+  // The newest earlier stream, once it is delivered. It stays in the store for predecessor().
+  std::optional<Backlog> delivered_;
   std::string name_;
   LogSlot slot_;
   std::deque<Backlog> streams_;  // by incarnation

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/replicas/lost_replicas.hpp"
 
+#include "overlay/core/base/address_evidence.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/membership/amendments.hpp"
 #include "overlay/sequencer/order_voter.hpp"
@@ -10,11 +11,11 @@
 namespace boato {
 namespace {
 
-bool is_lost(Time now, const PeerContext& peer, const TopicState& topic, const TopicRecord& record,
-             const PeerId& replica) {
+bool seems_lost(Time now, const PeerContext& peer, const TopicState& topic, const TopicRecord& record,
+                const PeerId& replica) {
   const Time since = topic.replication->links.vacant_since(replica);
   return (since != never && now - since >= peer.config.replication.succession.replace_after) ||
-         successor_of(peer, record, replica) || peer.nodes.is_gone(replica);
+         successor_at(peer, replica, record.addresses_of(replica)) || peer.nodes.is_gone(replica);
 }
 
 // The log may name a voter that the topic's record does not name yet.
@@ -48,16 +49,6 @@ void add_departed_voters(Time now, const PeerContext& peer, const TopicState& to
 
 }  // namespace
 
-std::optional<PeerId> successor_of(const PeerContext& peer, const TopicRecord& record,
-                                   const PeerId& replica) {
-  const wire::AddressList addresses = record.addresses_of(replica);
-  if (replica == peer.self.id || peer.links.find(replica) || addresses.empty()) return std::nullopt;
-  if (addresses == peer.self.addresses) return peer.self.id;
-  for (const LinkInfo& link : peer.links.all())
-    if (addresses == link.addresses) return link.peer;
-  return std::nullopt;
-}
-
 void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const ReplicaManager& replicas) {
   Replication& r = *topic.replication;
   const TopicRecord* record = peer.directory.find(topic.tag);
@@ -67,8 +58,9 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
   for (const PeerId& replica : r.set.voters()) {
     if (replica == peer.self.id || peer.links.find(replica)) {
       if (!survivor) survivor = replica;
-    } else if (is_lost(now, peer, topic, *record, replica)) {
-      lost.push_back(replica);
+    } else if (seems_lost(now, peer, topic, *record, replica)) {
+      // A replacement needs a majority of the replicas. The recovery below needs none, so it needs proof.
+      if (peer.nodes.is_gone(replica) || !may_return(peer, replica)) lost.push_back(replica);
       if (r.succession) r.succession->on_gone(now, replica);
     }
   }

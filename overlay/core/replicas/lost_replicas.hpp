@@ -9,10 +9,6 @@
 
 namespace boato {
 
-// The peer that runs at all addresses of this unreachable replica, as after a restart without a data folder.
-[[nodiscard]] std::optional<PeerId> successor_of(const PeerContext& peer, const TopicRecord& record,
-                                                 const PeerId& replica);
-
 // Has a lost replica replaced at once. If a memory topic has lost its majority, it recovers the topic.
 void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const ReplicaManager& replicas);
 

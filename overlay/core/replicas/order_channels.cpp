@@ -5,6 +5,7 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/replicas/key_conditions.hpp"
 #include "overlay/core/replicas/stored_announcements.hpp"
+#include "overlay/core/replicas/voter_releases.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/past/reading.hpp"
 #include "overlay/roster/roster_machine.hpp"
@@ -176,8 +177,11 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     o.voter()->set_first_number(record.first_number);
     resolve_key_conditions(peer_, topic);
     if (promise.empty()) o.voter()->set_founders(record.founder_incarnations);
+    o.voter()->limit_starts(!all_voters_have(peer_, topic.replication->set, wire::flag_ranks));
     // The earlier voter of this process has lost its promises with the store.
-    if (topic.on_disk() && storage_.replacement()) o.voter()->continue_incarnation(*storage_.replacement());
+    const Incarnation life = std::max(
+        peer_.rank, topic.on_disk() ? storage_.replacement().value_or(Incarnation{}) : Incarnation{});
+    if (life != peer_.self.incarnation) o.voter()->continue_incarnation(life);
   };
   create();
   // The journal must belong to this creation record. It is used only once: a voter that is reopened in the
@@ -196,7 +200,7 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     // A damaged or outdated journal makes it a new incarnation.
     journal_failed = !o.voter()->recover(journal);
     if (journal_failed || is_outdated(*o.voter(), record)) create();
-    if (stored->is_rescued && topic.replication->lost) o.voter()->distrust_journal();
+    if (stored->is_rescued && topic.replication->lost) o.voter()->distrust_journal(peer_.rank);
     const OrderVoterView view = o.voter()->view();
     o.announced.resume(view.generation, view.number);
     o.channel().multicast.raise_mark({view.generation, view.number});

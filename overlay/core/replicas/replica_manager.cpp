@@ -164,7 +164,7 @@ void ReplicaManager::distrust_store(Time now) {
     topic.replication->whole = 0;
     save_record(topic, topic.is_channel() ? nullptr : record);
     start_state_transfer(now, topic, record->former(), topic.replication->number);
-    if (OrderVoter* voter = topics_.edit_voter(topic)) voter->distrust_journal();
+    if (OrderVoter* voter = topics_.edit_voter(topic)) voter->distrust_journal(peer_.rank);
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/replicas/repeats.hpp"
 #include "overlay/core/replicas/voter_releases.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
@@ -79,6 +80,7 @@ void ReplicaStorage::store_received(Time now, TopicState& topic, const LinkInfo&
   if (log.lacks(tag, {seen->batch.first, seen->batch.last()}) &&
       !topic.multicast.verify_last_received(from, peer_.fx))
     return;
+  if (!check_repeat(peer_, topic, from, memory_)) return;
   // A voter must not acknowledge an event that its log has no room to number.
   const OrderVoter* voter = topic.voter();
   const bool is_new = !log.kept().find(tag);
@@ -155,6 +157,10 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
   static_assert(VouchServer::store_reader != Trimmer::reader);
   if (wish.reader == VouchServer::store_reader) {
     topic.multicast.on_store_read(now, wish.ranges.front(), answer, peer_.fx);
+    return true;
+  }
+  if (wish.reader == RepeatCheck::reader && wish.to == LinkId{}) {
+    on_repeat_read(peer_, topic, answer);
     return true;
   }
   if (wish.reader == Trimmer::reader && wish.to == LinkId{}) {

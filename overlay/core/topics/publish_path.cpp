@@ -62,7 +62,8 @@ AnycastAttributes anycast_attributes(Bytes encoded) {
 
 }  // namespace
 
-EventRef PublishPath::sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
+EventRef PublishPath::sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first,
+                           std::optional<wire::Cause> predecessor) {
   const Self& self = peer_.self;
   Effects& fx = peer_.fx;
   if (!topic.is_channel()) fx.count(Counter::events_published, batch.count());
@@ -70,6 +71,8 @@ EventRef PublishPath::sign(Time now, TopicState& topic, wire::BatchBuilder& batc
     const std::size_t before = batch.size();
     batch = namer_.name(batch, causes);
     fx.count(Counter::cause_bytes, batch.size() - before);
+  } else if (predecessor) {
+    batch = namer_.name(batch, std::span{&*predecessor, 1});
   }
   // A leaf pays for its bytes, so its readers check each signature.
   const bool is_chained = topic.on_disk() && !self.is_leaf() && batch.size() <= wire::chained_bytes_max;
@@ -168,7 +171,8 @@ std::uint64_t PublishPath::unacknowledged_events(TopicTag tag) const {
   return topic->replication ? topic->replication->settling.unsettled() : topic->multicast.unacknowledged();
 }
 
-// A guest also waits for its events to be committed: its next runs could end this stream (OrderLog::is_over).
+// A guest also waits for its events to be committed: its next runs could bar this stream
+// (OrderLog::limit_starts).
 bool PublishPath::should_stay(Time now) const {
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
   return peer_.links.size() > 0 && std::ranges::any_of(topics_.all(), [&](const auto& topic) {

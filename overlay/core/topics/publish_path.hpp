@@ -39,8 +39,9 @@ class PublishPath {
   [[nodiscard]] std::vector<PeerId> pick_recipients(TopicTag tag, Pick how, std::string_view where,
                                                     const wire::EventView& event);
 
-  // Adds the causes and the link to the previous batch, and signs.
-  [[nodiscard]] EventRef sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
+  // Adds the causes or the predecessor, and the link to the previous batch, and signs.
+  [[nodiscard]] EventRef sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first,
+                              std::optional<wire::Cause> predecessor = {});
 
  private:
   PeerContext& peer_;

@@ -11,13 +11,6 @@
 #include <utility>
 
 namespace boato {
-namespace {
-
-// So many later incarnations of this identity show that another process uses it.
-constexpr std::ptrdiff_t later_incarnations_limit = 4;
-
-}  // namespace
-
 BatchIntake::Outcome BatchIntake::receive(Time now, const LinkInfo& from, const EventRef& bytes,
                                           std::uint8_t hops, Effects& fx, const Recipient* listed,
                                           bool is_verified) {
@@ -101,11 +94,6 @@ const Arrived* BatchIntake::add_own(Time now, const wire::BatchView& batch, cons
   const StreamSet::Place place =
       context_.streams.find_or_add(now, {batch.publisher, batch.incarnation}, StreamSet::Room::reserved);
   if (place.found == StreamSet::Found::full) return nullptr;
-  if (place.found == StreamSet::Found::added) {
-    const auto incarnations = context_.streams.streams_of(batch.publisher);
-    const std::ptrdiff_t later = incarnations.end() - std::ranges::find(incarnations, place.index) - 1;
-    if (later >= later_incarnations_limit) return nullptr;
-  }
   current_.stream = place.index;
   current_.batch = batch;
   current_.bytes = bytes;

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/outbox/moved_batch.hpp"
+
+#include "overlay/base/text.hpp"
+#include "overlay/wire/attributes.hpp"
+#include "overlay/wire/batch.hpp"
+
+#include <algorithm>
+#include <vector>
+
+namespace boato {
+
+namespace {
+
+// The hash chain and the causes name batches and streams of the former log.
+std::vector<std::byte> moved_ext(Bytes encoded, const wire::Cause& follows) {
+  wire::EventExt ext;
+  std::array<std::byte, 32> cause;
+  std::vector<std::byte> moved(encoded.size() + 2 * cause.size());
+  if (!wire::decode_ext(encoded, ext)) return {};
+  ext.causes = follows.seq > Seq{} ? wire::encode_causes(std::span{&follows, 1}, cause) : Bytes{};
+  const auto size = wire::encode_ext(ext, moved);
+  BOATO_CHECK(size.has_value());
+  moved.resize(*size);
+  return moved;
+}
+
+std::vector<std::byte> with_origin(Bytes encoded, const wire::BatchView& batch, Seq seq) {
+  constexpr std::string_view name = "$origin";
+  const std::string id = to_text(batch.publisher) + ':' + std::to_string(batch.incarnation.raw()) + ':' +
+                         std::to_string(seq.raw());
+  std::vector<Attribute> attributes;
+  if (wire::decode_attributes(encoded, attributes) &&
+      std::ranges::count(attributes, name, &Attribute::name) == 0) {
+    attributes.push_back({name, std::string_view{id}});
+    std::vector<std::byte> extended(wire::attribute_bytes_max);
+    if (const auto size = wire::encode_attributes(attributes, extended))
+      return {extended.data(), extended.data() + *size};
+  }
+  return {encoded.begin(), encoded.end()};
+}
+
+}  // namespace
+
+EventRef sign_moved(const Self& self, const TopicId& destination, const StreamMove& move,
+                    const EventRef& stored, SlabPool& slabs) {
+  constexpr std::size_t growth_max = 256;  // of one event
+  const wire::BatchView batch = wire::view_of(stored.bytes());
+  const bool keeps_ids = batch.publisher == self.id && batch.incarnation == move.incarnation;
+  const Seq first = std::max(batch.first, next(move.base));
+  wire::BatchBuilder moved{slabs.take(stored.size() + batch.count * growth_max)};
+  wire::EventCursor events{batch.events};
+  Seq seq = batch.first;
+  for (wire::EventView event; events.next(event); seq = next(seq)) {
+    if (seq < first) continue;
+    const auto ext = moved_ext(event.ext, seq == next(move.base) ? move.follows : wire::Cause{});
+    const auto attributes = keeps_ids ? std::vector<std::byte>{} : with_origin(event.attributes, batch, seq);
+    event.ext = ext;
+    if (!keeps_ids) event.attributes = attributes;
+    BOATO_CHECK(moved.add(event));
+  }
+  return moved.finish({self.crypto, self.secret, &self.network, &destination, self.id, move.incarnation,
+                       Seq{first.raw() - move.base.raw()}, true});
+}
+
+}  // namespace boato

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Tells a repeated event from another event with the same ID.
+//
+// Two processes that share an identity and an incarnation give the same IDs to different events. A replica
+// that took the second one's events for repeats would acknowledge events that it does not have. It therefore
+// acknowledges nothing of a stream while a comparison is open, and nothing any more after a difference.
+#pragma once
+
+#include "overlay/base/slab.hpp"
+#include "overlay/base/strong.hpp"
+#include "overlay/wire/batch.hpp"
+
+#include <set>
+#include <vector>
+
+namespace boato {
+
+// Whether two batches of one stream have different bytes for an event that both contain.
+[[nodiscard]] bool contradicts(const wire::BatchView& a, const wire::BatchView& b);
+
+class RepeatCheck {
+ public:
+  static constexpr ReaderId reader{0xfffffff7};  // marks its reads
+  struct Claim {
+    StreamTag stream;
+    EventRef batch;
+  };
+
+  // Queues a batch until the stored events with its IDs have been read. Batches beyond a budget pass as
+  // repeats, because the ones before them already show whether the streams differ.
+  void add(StreamTag stream, const EventRef& batch);
+  // The oldest queued batch, if no read is running. The caller then reads the store and calls finish_read().
+  [[nodiscard]] const Claim* start_read();
+  // Ends the comparison that start_read() began, and returns its batch.
+  [[nodiscard]] Claim finish_read();
+  [[nodiscard]] bool is_reading() const { return is_reading_; }
+
+  // False if the stream was contested before.
+  bool contest(StreamTag stream) { return contested_.insert(stream).second; }
+  [[nodiscard]] bool is_contested(StreamTag stream) const { return contested_.contains(stream); }
+  [[nodiscard]] bool withholds(StreamTag stream) const;
+
+ private:
+  std::vector<Claim> claims_;
+  std::set<StreamTag> contested_;
+  std::size_t bytes_ = 0;
+  bool is_reading_ = false;
+};
+
+}  // namespace boato
