@@ -61,6 +61,11 @@ set(sim_sources
   sim/oracles/ghost_judge.cpp
   sim/oracles/happened_before.cpp
   sim/oracles/number_judge.cpp
+  sim/identity/identity_oracle.cpp
+  sim/identity/identity_plan.cpp
+  sim/identity/identity_play.cpp
+  sim/identity/identity_process.cpp
+  sim/identity/identity_site.cpp
   sim/names/name_oracle.cpp
   sim/names/name_plan.cpp
   sim/names/name_play.cpp

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Worlds whose faults outlast the timers, and saved worlds that have exposed a fault.
+#include "overlay/core/outbox/outbox_view.hpp"
 #include "tools/sim/campaign/swarm_play.hpp"
+#include "tools/sim/identity/identity_play.hpp"
+#include "tools/sim/identity/identity_site.hpp"
 #include "tools/sim/runner/run.hpp"
 
 #include <gtest/gtest.h>
@@ -57,6 +60,51 @@ TEST_P(Devices, BreakNoRule) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, Devices, ::testing::Range<std::uint64_t>(2, 14));
 INSTANTIATE_TEST_SUITE_P(FormerFaults, Devices, ::testing::Values(32, 52, 54, 301));
+
+class Identity : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(Identity, BreaksNoRule) {
+  const Report report = play_identity(draw_identity_plan(GetParam()), {.seed = GetParam()});
+  ASSERT_TRUE(report.good()) << report.violations.front().what
+                             << "\nreplay: boato-sim swarm --identity --seeds 1 --from " << GetParam();
+  EXPECT_GT(report.figures.get("deliveries"), 0);
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, Identity, ::testing::Range<std::uint64_t>(1, 25));
+
+TEST(Outbox, ThatCannotDrainIsReportedAndCanBeDiscarded) {
+  using std::chrono::seconds;
+  constexpr std::uint32_t device = 3;
+  const IdentityPlan plan{
+      .network = {}, .is_leaf = {true}, .has_clock = std::vector(6, true), .episodes = {}};
+  IdentitySite site{plan, {}};
+  Lifecycle& machines = site.world().lifecycle();
+  const auto outbox = [&] { return site.world().peer(device).core().outbox(); };
+  site.start_servers();
+  site.create_topics(nullptr);
+  site.boot(device);
+  site.stage().devices_publish = true;
+  site.wait(seconds{10});
+  machines.crash(1, false);
+  machines.crash(2, false);
+  site.wait(seconds{10});
+  site.stage().devices_publish = false;
+  machines.crash(device, false);
+  site.boot(device);
+
+  site.wait(seconds{30});
+  ASSERT_EQ(outbox().size(), 2U);
+  EXPECT_EQ(outbox()[0].obstacle, "");
+  site.wait(seconds{60});
+  for (const OutboxView& view : outbox()) {
+    EXPECT_EQ(view.obstacle, "no majority of the replicas has been reachable for a minute");
+    site.call(device, [&](PeerCore& core, Time) { core.discard_outbox(view.tag); });
+  }
+
+  site.wait(seconds{1});
+  machines.crash(device, false);
+  site.boot(device);
+  EXPECT_TRUE(outbox().empty());
+}
 
 TEST(LongWorlds, LeavesAreOfflineForAWeek) {
   ScenarioError error;

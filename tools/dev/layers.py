@@ -65,7 +65,7 @@ FOLDERS = {
                      "directory", "leaves", "outbox", "fleet", "links", "inspect", "dispatch", "."],
     "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "keys", "inspect", ".", "api", "backup"],
     "node": ["format", "config", "health", "server", "http", "cli", "commands", "."],
-    "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "names", "campaign", "mutation", "."],
+    "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "names", "identity", "campaign", "mutation", "."],
 }
 
 # In these folders a header and its source count as one file, so classes that call each other form a loop.

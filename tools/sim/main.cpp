@@ -91,7 +91,7 @@ struct Options {
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
        causal = false, total = false, uniform = false, targets = false, domains = false, sites = false,
        long_faults = false, thin = false, devices = false, mixed = false, introduced = false, large = false,
-       queues = false, names = false;
+       queues = false, names = false, identity = false;
   std::string at = "20s", format = "svg", topic, journal;
   std::vector<std::string> rows;
   int only = 0;
@@ -186,6 +186,7 @@ int swarm(const Options& o) {
   s.targets = o.targets;
   s.queues = o.queues;
   s.names = o.names;
+  s.identity = o.identity;
   s.outbound = o.outbound;
   s.seeds = o.seeds;
   s.jobs = o.jobs;
@@ -385,6 +386,8 @@ int main(int argc, char** argv) {
   swarm_command->add_flag("--queues", o.queues, "Work queues take the place of topics (default: 4-12 peers)");
   swarm_command->add_flag("--names", o.names,
                           "Peers create and remove the same topics during partitions (default: 4-12 peers)");
+  swarm_command->add_flag("--identity", o.identity,
+                          "Addresses, clocks and data folders repeat, and all servers are replaced");
   swarm_command->add_flag("--uniform", o.uniform,
                           "Reliable topics are uniform, and members crash right after a delivery");
   swarm_command

@@ -77,6 +77,9 @@ class FaultDrawer {
     for (int i = 0; i < 4; ++i) add(Verb::probe, draw_between(rng_, busy_until, end), {0, 1});
     add(Verb::probe, end + seconds{90}, {0, 1});
     if (has_disks()) add(Verb::replay, draw_between(rng_, (busy_until + end) / 2, end), {0, 1});
+    // Every publisher also goes on at a lower rate, which bounds the cost of half an hour.
+    const Duration pause = std::max<Duration>(seconds{2}, (end - busy_until) / 60);
+    for (Duration at = busy_until; at < end; at += pause) add(Verb::probe, at, {0, 1});
   }
 
  private:

@@ -4,6 +4,7 @@
 #include "tools/sim/campaign/crew.hpp"
 #include "tools/sim/campaign/long_faults.hpp"
 #include "tools/sim/campaign/thin_links.hpp"
+#include "tools/sim/identity/identity_play.hpp"
 #include "tools/sim/names/name_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
@@ -62,9 +63,10 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
     if (options.show) std::cout << to_text(plan) << "\n";
     return plan;
   };
-  const Report report = options.queues  ? play_queues(shown(with_queues(scenario, seed)), run_options)
-                        : options.names ? play_names(shown(with_names(scenario, seed)), run_options)
-                                        : Run{shown(scenario), run_options}.finish();
+  const Report report = options.identity ? play_identity(shown(draw_identity_plan(seed)), run_options)
+                        : options.queues ? play_queues(shown(with_queues(scenario, seed)), run_options)
+                        : options.names  ? play_names(shown(with_names(scenario, seed)), run_options)
+                                         : Run{shown(scenario), run_options}.finish();
   std::cout.flush();  // a child ends without it
   std::ostringstream out;
   out << (report.good()               ? "-"
@@ -72,7 +74,7 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
                                       : report.violations.front().rule)
       << "\n"
       << static_cast<std::uint64_t>(report.figures.get("deliveries"));
-  if (options.queues || options.names)
+  if (options.queues || options.names || options.identity)
     for (const auto& [name, count] : report.notes) out << " " << name << " " << count;
   out << "\n";
   if (options.json) {
@@ -112,8 +114,8 @@ std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
          (o.domains ? " --domains" : "") + (o.sites ? " --sites" : "") + (o.queues ? " --queues" : "") +
-         (o.names ? " --names" : "") + (o.thin ? " --thin" : "") + (o.devices ? " --devices" : "") +
-         (o.mixed ? " --mixed" : "") + (o.long_faults ? " --long" : "") +
+         (o.names ? " --names" : "") + (o.identity ? " --identity" : "") + (o.thin ? " --thin" : "") +
+         (o.devices ? " --devices" : "") + (o.mixed ? " --mixed" : "") + (o.long_faults ? " --long" : "") +
          (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
          std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
 }

@@ -18,6 +18,8 @@ class Application {
   virtual void on_delivery(Time now, const Delivery& delivery) = 0;
   virtual void on_notice(const TopicNotice& notice) = 0;
   virtual void on_ordered(Time now, const OrderedNotice& ordered) = 0;
+  // False: the world's own checker judges the receipt.
+  virtual bool on_taken(const TakenNotice& /*taken*/) { return false; }
 
   virtual void run(Time now) = 0;
   [[nodiscard]] virtual Time next_deadline() const = 0;

@@ -38,7 +38,7 @@ struct Cluster {
   SimNetwork network{options, scheduler, peers, rng};
   TopicCatalog topics;
   Disks disks{scheduler, peers, storage_rng};
-  DataFolders folders{scheduler, peers};
+  DataFolders folders{scheduler, peers, options.like_hosts};
   ReplicaSurvey replicas{peers, disks};
   SubscriptionTable subscriptions;
   ReaderTable readers{scheduler, peers, topics, storage_rng};

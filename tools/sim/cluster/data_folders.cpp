@@ -2,6 +2,7 @@
 #include "tools/sim/cluster/data_folders.hpp"
 
 #include "overlay/membership/directory.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <utility>
 
@@ -20,8 +21,8 @@ void DataFolders::restore(const SimPeer& peer) {
   folder.writing = false;
   folder.stored.revision = 0;
   for (const auto& [subject, rule] : folder.rules) peer.core().add_rule(rule.statement);
-  peer.core().remember(peer.now(), folder.stored.declarations, {});
   peer.core().restore_fleet(peer.now(), folder.stored.fleet);
+  peer.core().remember(peer.now(), folder.stored.declarations, folder.neighbours);
 }
 
 void DataFolders::store_changes(const SimPeer& peer) {
@@ -30,6 +31,13 @@ void DataFolders::store_changes(const SimPeer& peer) {
   const PeerCore& core = peer.core();
   if (std::exchange(folder.rules_digest, core.access().digest()) != core.access().digest())
     folder.rules = core.access().rules();
+  for (const ActivePeer& neighbour :
+       keeps_neighbours_ ? core.membership().active() : std::span<const ActivePeer>{}) {
+    const LinkInfo* link = core.links().find(neighbour.link);
+    if (!link || link->addresses.empty()) continue;
+    std::erase_if(folder.neighbours, [&](const RememberedPeer& old) { return old.id == link->peer; });
+    folder.neighbours.insert(folder.neighbours.begin(), {link->peer, link->addresses[0]});
+  }
   if (folder.writing || folder.stored.revision == core.state_revision()) return;
   folder.writing = true;
   folder.pending = {core.directory().declarations(), core.saved_fleet(), core.state_revision()};

@@ -15,15 +15,6 @@ namespace boato::sim {
 
 class DataFolders {
  public:
-  DataFolders(Scheduler& scheduler, const PeerTable& peers) : scheduler_{scheduler}, peers_{peers} {}
-
-  // Passes the folder to a new process, before it starts.
-  void restore(const SimPeer& peer);
-  // Call it after each step.
-  void store_changes(const SimPeer& peer);
-  void wipe(std::uint32_t peer) { folders_.erase(peer); }
-
- private:
   struct Snapshot {
     std::vector<std::vector<std::byte>> declarations;
     SavedFleet fleet;
@@ -34,12 +25,25 @@ class DataFolders {
     bool writing = false;
     AccessTable::Rules rules;  // A host keeps them in a file of their own.
     std::uint64_t rules_digest = 0;
+    std::vector<RememberedPeer> neighbours;
   };
 
+  DataFolders(Scheduler& scheduler, const PeerTable& peers, bool keeps_neighbours)
+      : scheduler_{scheduler}, peers_{peers}, keeps_neighbours_{keeps_neighbours} {}
+
+  // Passes the folder to a new process, before it starts.
+  void restore(const SimPeer& peer);
+  // Call it after each step.
+  void store_changes(const SimPeer& peer);
+  void wipe(std::uint32_t peer) { folders_.erase(peer); }
+  [[nodiscard]] Folder& of(std::uint32_t peer) { return folders_[peer]; }
+
+ private:
   void finish_write_after(Duration delay, ProcessId process);
 
   Scheduler& scheduler_;
   const PeerTable& peers_;
+  const bool keeps_neighbours_;
   std::map<std::uint32_t, Folder> folders_;
 };
 

@@ -33,6 +33,7 @@ class Disks {
   void crash(std::uint32_t peer) { disks_.at(peer).crash(rng_); }
   // Only crash() may follow, because the process awaits answers to these writes.
   void drop_unsynced(std::uint32_t peer) { disks_.at(peer).drop_unsynced(); }
+  void put_back(std::uint32_t peer, const Disk& image) { disks_.at(peer) = image; }
   void wipe(std::uint32_t peer) { disks_.at(peer).wipe(scheduler_.now()); }
   void write(std::uint32_t peer, Persist persist);
   void read(std::uint32_t peer, const ReadWish& request);

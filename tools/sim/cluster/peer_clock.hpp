@@ -41,6 +41,11 @@ class PeerClock {
     ppm_ = ppm;
     wall_offset_ = wall_offset;
   }
+  // The wall clock shows this time since 1970, as after a boot without a battery.
+  void reset_wall(Duration since_1970) {
+    wall_offset_ =
+        since_1970 - Duration{static_cast<std::int64_t>(epoch_us)} - scheduler_.now().time_since_epoch();
+  }
 
  private:
   static constexpr std::int64_t million = 1'000'000;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/cluster/sim_peer.hpp"
 
+#include "overlay/base/identity_mutants.hpp"
+#include "overlay/base/incarnation.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/records.hpp"
 #include "tools/sim/engine/transport.hpp"
@@ -56,7 +58,12 @@ void SimPeer::set_attribute(const Attribute& attribute) {
   self_.attributes = attributes_;
 }
 
-void SimPeer::boot(const CoreConfig& config, SlabPool& slabs, RecordPool& records, Rng& rng) {
+void SimPeer::set_address(const Address& address) {
+  self_.addresses = {};
+  self_.addresses.push_back(address);
+}
+
+void SimPeer::boot(const WorldOptions& options, SlabPool& slabs, RecordPool& records, Rng& rng) {
   ++process_.start;
   powered_ = true;
   departed_ = false;
@@ -64,9 +71,11 @@ void SimPeer::boot(const CoreConfig& config, SlabPool& slabs, RecordPool& record
   const Duration uptime =
       std::chrono::seconds{1} + Duration{static_cast<std::int64_t>(rng.below(1'000'000'000))};
   clock_.set(Time{uptime});
-  self_.incarnation = Incarnation{std::max(self_.incarnation.raw() + 1, clock_.wall_us())};
+  self_.incarnation = options.like_hosts && !BOATO_MUTANT(mutant::image_repeats_incarnation)
+                          ? draw_incarnation(self_.incarnation, clock_.wall_us(), rng.next())
+                          : Incarnation{std::max(self_.incarnation.raw() + 1, clock_.wall_us())};
   self_.started_us = clock_.wall_us() - static_cast<std::uint64_t>(uptime.count());
-  core_ = std::make_unique<PeerCore>(config, self_, slabs, records, rng.fork("core"));
+  core_ = std::make_unique<PeerCore>(options.core, self_, slabs, records, rng.fork("core"));
 }
 
 void SimPeer::halt(bool power_loss) {

@@ -9,6 +9,7 @@
 #include "overlay/stream/stream_key.hpp"
 #include "tools/sim/cluster/application.hpp"
 #include "tools/sim/cluster/peer_clock.hpp"
+#include "tools/sim/cluster/world_options.hpp"
 
 #include <cstdint>
 #include <memory>
@@ -66,12 +67,19 @@ class SimPeer {
 
   void generate_key(Rng rng);
   void make_storage_node();
+  // It is a replica of memory topics, and has no data folder.
+  void make_memory_node() { self_.role = NodeRole::storage; }
+  // It has a record in the register, and is never a replica.
+  void make_relay_node() { self_.role = NodeRole::relay; }
   void make_leaf();
+  // The peer must be down for these two functions.
+  void set_address(const Address& address);
+  void set_last_incarnation(Incarnation last) { self_.incarnation = last; }
   void add_outbox();
   void set_attribute(const Attribute& attribute);
 
   // Creates the core of a new process. The caller starts it.
-  void boot(const CoreConfig& config, SlabPool& slabs, RecordPool& records, Rng& rng);
+  void boot(const WorldOptions& options, SlabPool& slabs, RecordPool& records, Rng& rng);
   void set_application(std::unique_ptr<Application> application) { application_ = std::move(application); }
   void set_paused(Time now, bool paused) {
     paused_ = paused;

@@ -22,6 +22,8 @@ struct WorldOptions {
   bool real_crypto = false;  // The default is toy cryptography, which is fast enough for 10,000 peers.
   // If it is set, faults may outlast the retention, and all of them have ended by then.
   std::optional<Time> long_faults_end;
+  // Peers draw their incarnations at random and remember their neighbours, as a host does.
+  bool like_hosts = false;
   bool hasty = false;       // Peers open topics at once, so that many of them create the same topic.
   Time introduce_at{};      // Until then only seeds open topics: see RosterEditor::introduce_members.
   std::uint32_t sites = 0;  // See Scenario::sites.

@@ -74,6 +74,7 @@ LinkUp Transport::up_of(std::uint32_t connection, std::uint8_t end) const {
   up.dialed = end == 0;
   put_be(reinterpret_cast<std::byte*>(up.tag.data()), salt_ * (connection + std::uint64_t{1}));
   put_be(reinterpret_cast<std::byte*>(up.tag.data() + 8), std::uint64_t{connection});
+  if (local_address_) up.remote = address_of(c.peer[1 - end]);
   up.flags = other.flags;
   up.interleaves = true;
   up.addresses = other.addresses;
@@ -86,7 +87,8 @@ void Transport::dial(Time now, std::uint32_t from, const DialWish& wish) {
   ++counters_.dials;
   std::uint32_t target = ~std::uint32_t{0};
   for (const Address& a : wish.addresses)
-    if (target == ~std::uint32_t{0}) target = peer_at(a);
+    if (target == ~std::uint32_t{0})
+      target = a == local_address_ ? from : routes_.contains(a) ? routes_.at(a) : peer_at(a);
 
   const std::uint32_t slot = take_slot();
   Slot& s = slots_[slot];

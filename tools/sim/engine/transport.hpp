@@ -90,6 +90,10 @@ class Transport {
   // Breaks one connection, or each with a chance.
   void cut(Time now, std::uint32_t connection);
   std::size_t cut_some(Time now, double chance);
+  // Dials of this address reach that peer from now on.
+  void route(const Address& address, std::uint32_t peer) { routes_[address] = peer; }
+  // Every machine has this address, as containers do. A dial of it reaches the dialling machine.
+  void set_local_address(const Address& address) { local_address_ = address; }
   // After the conditions changed: what a partition held back goes on.
   void release(Time now);
 
@@ -195,6 +199,8 @@ class Transport {
   std::uint64_t salt_;
   std::vector<std::vector<std::uint32_t>> of_peer_;  // connections with an open end there
   std::map<std::uint32_t, Stalled> stalled_;         // by connection * 2 + receiving end
+  std::map<Address, std::uint32_t> routes_;
+  std::optional<Address> local_address_;
   WayOut way_out_;
   std::size_t waiting_peak_ = 0;
 };

@@ -3,6 +3,7 @@
 
 #include "overlay/base/mutant.hpp"
 #include "tools/sim/campaign/crew.hpp"
+#include "tools/sim/identity/identity_play.hpp"
 #include "tools/sim/names/name_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
@@ -19,8 +20,9 @@ namespace {
 
 constexpr std::chrono::seconds most{40};  // a world that never ends is caught as well
 constexpr std::uint32_t peers_min = 16, peers_max = 32;
-constexpr std::string_view queue_scene_name = "queues";  // This scene is a QueuePlan and has no file.
-constexpr std::string_view name_scene_name = "names";    // This one is drawn by with_names.
+constexpr std::string_view queue_scene_name = "queues";       // This scene is a QueuePlan and has no file.
+constexpr std::string_view name_scene_name = "names";         // This one is drawn by with_names.
+constexpr std::string_view identity_scene_name = "identity";  // This one is drawn by draw_identity_plan.
 
 // What a child returns: the judge in the first line, its words in the second; nothing if all was well.
 std::string judge(const PlantedFault& fault, const std::optional<Scenario>& scene, std::uint64_t seed) {
@@ -31,7 +33,8 @@ std::string judge(const PlantedFault& fault, const std::optional<Scenario>& scen
   options.seed = seed;
   options.stop_at_violation = true;
   const Report report =
-      fault.scene == queue_scene_name ? play_queues(queue_scene(), options)
+      fault.scene == queue_scene_name      ? play_queues(queue_scene(), options)
+      : fault.scene == identity_scene_name ? play_identity(draw_identity_plan(seed), options)
       : fault.scene == name_scene_name
           ? play_names(with_names(draw_scenario(seed, 4, 12), seed), options)
           : Run{scene ? *scene : draw_scenario(seed, peers_min, peers_max), options}.finish();
@@ -185,6 +188,13 @@ const std::vector<PlantedFault>& planted_faults() {
       {1807, "queue", "a new keeper repeats the client's leases", "queues", 1},
       {1901, "register", "any storage node counts as a majority", "names", 6},
       {1902, "register", "a removal does not need the topic's replicas", "names", 6},
+      {2001, "identity", "two boots from one image share an incarnation", "identity", 10},
+      {2002, "identity", "a remembered declaration beats a restored one", "identity", 9},
+      {2003, "identity", "another node at its address ends a node", "identity", 6},
+      {2004, "identity", "nodes without a data folder vote", "identity", 15},
+      {2005, "identity", "a remembered address leads to strangers", "identity", 2},
+      {2006, "identity", "a reader ignores a stream's predecessor", "identity", 5},
+      {2007, "identity", "a stream gets no numbers after 16 later ones", "identity", 5},
   };
   return faults;
 }
@@ -194,7 +204,8 @@ FaultVerdict hunt(const PlantedFault& fault, const std::string& scenario_folder,
   FaultVerdict verdict;
   // The parent loads the scenario, because the failure of a child counts as a caught fault.
   std::optional<Scenario> scene;
-  if (!fault.scene.empty() && fault.scene != queue_scene_name && fault.scene != name_scene_name) {
+  if (!fault.scene.empty() && fault.scene != queue_scene_name && fault.scene != name_scene_name &&
+      fault.scene != identity_scene_name) {
     ScenarioError error;
     scene = load_scenario(scenario_folder + "/mutants/" + std::string{fault.scene} + ".sim", {}, error);
     verdict.error = error.text;

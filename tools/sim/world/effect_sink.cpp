@@ -112,7 +112,11 @@ void EffectSink::on_gap(const GapNotice& gap) {
 
 void EffectSink::on_notice(const TopicNotice& notice) {
   hash(Effect::notice, notice.topic.raw(), static_cast<std::uint64_t>(notice.kind));
-  if (Application* application = peer_.application()) return application->on_notice(notice);
+  if (Application* application = peer_.application()) {
+    if (cluster_.trace.logs())
+      log("notice " + std::to_string(static_cast<int>(notice.kind)) + " " + notice.text);
+    return application->on_notice(notice);
+  }
   to_.checkers.on_notice(peer_, notice);
   to_.publishers.on_notice(peer_.index(), notice);
   cluster_.readers.on_notice(peer_.index(), notice);
@@ -125,7 +129,8 @@ void EffectSink::on_notice(const TopicNotice& notice) {
 
 void EffectSink::on_taken(const TakenNotice& receipt) {
   hash(Effect::taken, receipt.first.raw(), receipt.last.raw() << 8 | receipt.holders);
-  to_.checkers.on_receipt(peer_, receipt);
+  if (!peer_.application() || !peer_.application()->on_taken(receipt))
+    to_.checkers.on_receipt(peer_, receipt);
 }
 
 void EffectSink::on_ordered(const OrderedNotice& ordered) {

@@ -34,10 +34,21 @@ void Lifecycle::wipe_disk(std::uint32_t index) {
   checkers_.on_disk_wiped(cluster_.peers[index]);
 }
 
+Lifecycle::Image Lifecycle::take_image(std::uint32_t index) {
+  return {*cluster_.disks.find(index), cluster_.folders.of(index), cluster_.peers[index].self().incarnation};
+}
+
+void Lifecycle::put_back(std::uint32_t index, const Image& image) {
+  cluster_.disks.put_back(index, image.store);
+  cluster_.folders.of(index) = image.files;
+  cluster_.peers[index].set_last_incarnation(image.incarnation);
+  cluster_.trace.log(index, "returns to an image");
+}
+
 void Lifecycle::start(std::uint32_t index) {
   SimPeer& peer = cluster_.peers[index];
   if (peer.up()) return;
-  peer.boot(cluster_.options.core, cluster_.peers.slabs(), cluster_.peers.records(), cluster_.rng);
+  peer.boot(cluster_.options, cluster_.peers.slabs(), cluster_.peers.records(), cluster_.rng);
   stepper_.clear_timer(peer);
   monitors_.failures().on_start(peer);
   if (cluster_.options.core.access.authority)

@@ -34,6 +34,9 @@ class Lifecycle {
   // The new peer is down.
   std::uint32_t add_peer();
   void make_leaf(std::uint32_t index) { cluster_.peers[index].make_leaf(); }
+  // For the settings of a machine that is down.
+  [[nodiscard]] SimPeer& machine(std::uint32_t index) { return cluster_.peers[index]; }
+  [[nodiscard]] SeedLists& seeds() { return seeds_; }
   void start(std::uint32_t index);
   // After a power loss, no machine resets the connections of the process.
   void crash(std::uint32_t index, bool power_loss);
@@ -46,6 +49,14 @@ class Lifecycle {
   // The peer must be down for these two faults. With a new key, it is another peer at the old address.
   void replace_key(std::uint32_t index);
   void wipe_disk(std::uint32_t index);
+  // A copy of the data folder of a peer that is down, and the return of the folder to that copy.
+  struct Image {
+    Disk store;
+    DataFolders::Folder files;
+    Incarnation incarnation;
+  };
+  [[nodiscard]] Image take_image(std::uint32_t index);
+  void put_back(std::uint32_t index, const Image& image);
 
   // Resumes all paused peers, and gives new seeds to isolated peers whose seeds are gone.
   void heal();

@@ -9,6 +9,10 @@ void SeedLists::reset(const SimPeer& peer) {
   seeds_.resize(cluster_.peers.size());
   std::vector<Address>& seeds = seeds_[peer.index()];
   seeds.clear();
+  if (const auto fixed = fixed_.find(peer.index()); fixed != fixed_.end()) {
+    seeds = fixed->second;
+    return;
+  }
   std::uint32_t known = std::min(cluster_.options.seeds, cluster_.peers.size());
   // At its first start, a seed knows only the seeds before it.
   if (peer.process().start == 1) known = std::min(known, peer.index());
