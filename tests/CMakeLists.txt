@@ -270,6 +270,7 @@ if(BOATO_BUILD_TESTS)
   endif()
   boato_test(ended
     core/ended_test.cpp
+    core/identity_test.cpp
     core/old_log_test.cpp
     LINK boato_host boato_store PkgConfig::uv
   )
@@ -345,6 +346,7 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(no_loss cli cli/no_loss.py)
     boato_script_test(evidence cli cli/evidence.py)
     boato_script_test(healing cli cli/healing.py)
+    boato_script_test(identity cli cli/identity.py)
     boato_script_test(outbox cli cli/outbox.py)
     boato_script_test(rescue cli cli/rescue.py)
     boato_script_test(access cli cli/access.py)

@@ -29,9 +29,13 @@ class Host:
     def run(self, *args: str, **how: Any) -> Any:
         return self.lab.run(*args, env=self.env, **how)
 
-    def start(self, *args: str) -> None:
+    def stop(self) -> None:
         if self.node:
             self.node.stop()
+        self.node = None
+
+    def start(self, *args: str) -> None:
+        self.stop()
         os.makedirs(f"{self.folder}/run", 0o755, exist_ok=True)
         how, group = {}, os.getegid()
         if os.geteuid() == 0:
@@ -47,6 +51,8 @@ class Host:
         self.node.need(self.node.lines, "its ready line")
 
     def execute(self, command: str) -> None:
+        if command == "systemctl stop boato":
+            return self.stop()
         if command.startswith("systemctl"):
             return self.start()
         for usual, own in (("/etc/boato", self.folder), ("/srv", self.lab.path("srv")),
@@ -77,7 +83,7 @@ class Site(LabTest):
         for command, names in steps:
             for name in names.split(", "):
                 self.hosts[name].execute(command)
-            if command.startswith("systemctl"):
+            if command.startswith("systemctl") and "pump" not in names:
                 until(lambda: sum(node["state"] == "up" and not node["joining"]
                                   for node in self.a.run("nodes", "--json").objects()) == 3, "three nodes are up")
 
@@ -114,6 +120,29 @@ class Procedures(Site):
         os.unlink(f"{self.a.folder}/authority.key")
         self.follow("A lost authority")
         self.need_service(self.b)
+
+    def test_a_device_delivers_its_outbox_to_a_new_overlay(self) -> None:
+        servers = list(self.hosts.values())
+        pump = self.hosts["pump"] = Host(self.lab, "pump")
+        self.a.run("topic", "create", "readings", *DISK).ok()
+        self.follow("Devices")
+        pump.run("pub", "readings", "stored").ok()
+        self.follow("What to keep", before="cp ")
+        for host in servers:
+            host.lose()
+        os.unlink(self.lab.path("pump.invitation"))
+        first = pump.run("pub", "readings", "first", "--receipt", "accepted", "--json").objects()[0]["id"]
+        pump.start()
+        second = pump.run("pub", "readings", "second", "--receipt", "accepted", "--json").objects()[0]["id"]
+
+        self.follow("A lost overlay")
+        self.follow("Devices")
+
+        pump.run("pub", "readings", "new").ok()
+        events = stored(self.b, "readings")
+        self.assertEqual(texts(events), ["stored", "first", "second", "new"])
+        self.assertEqual([event["attrs"]["$origin"] for event in events[1:3]], [first, second])
+        self.assertTrue(os.path.exists(f"{pump.folder}/boato.toml.old"))
 
 
 class Drill(Site):

@@ -119,7 +119,14 @@ class Outbox(LabTest):
         self.assertEqual(self.server.history("readings"), ["online", "to-readings"])
 
     def test_format_1_opens(self):
-        with tarfile.open(os.path.join(SOURCE, "tests/cli/outbox-1.tar.xz")) as archive:
+        self.deliver_fixture("outbox-1")
+
+    def test_format_2_opens(self):
+        """The device has got a new identity between its two lives, so the first stream is moved."""
+        self.deliver_fixture("outbox-2")
+
+    def deliver_fixture(self, name):
+        with tarfile.open(os.path.join(SOURCE, f"tests/cli/{name}.tar.xz")) as archive:
             archive.extractall(self.lab.folder)
         self.lab.use_network_key()
         self.server = self.lab.node("server", disk=True)
