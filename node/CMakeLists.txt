@@ -157,6 +157,7 @@ set(host_sources
   host/topics/combined_filter.cpp
   host/topics/cursor_survey.cpp
   host/topics/dispatcher.cpp
+  host/topics/restored_copies.cpp
   host/topics/handle_table.cpp
   host/topics/history_feeds.cpp
   host/topics/last_value_feeds.cpp

@@ -64,6 +64,10 @@ Result<HostSetup> HostSetup::plan(const Arguments& arguments, const Invitation* 
     if (const auto endpoint = parse_endpoint(address); !endpoint)
       return Error{Errc::bad_config, "--listen: " + endpoint.error().detail};
   if (const auto chosen = setup.choose_paths(arguments); !chosen) return chosen.error();
+  // The store of a running node cannot be examined.
+  if (invitation != nullptr && !invitation->stores && is_present(setup.data_ / "store"))
+    if (const auto folder = DataFolder::open(setup.data_); !folder)
+      return Error{Errc::conflict, folder.error().detail + "; stop the device's node before it joins again"};
   setup.keeps_outbox_ = invitation != nullptr && setup.renews_device(*invitation);
   if (const auto unused = setup.check_unused(); !unused && !setup.keeps_outbox_) return unused.error();
   return setup;
@@ -117,9 +121,11 @@ bool HostSetup::renews_device(const Invitation& invitation) const {
 }
 
 Result<void> HostSetup::set_aside_settings() const {
-  for (const fs::path& path : {config_, key_file()})
-    if (is_present(path) && ::rename(path.c_str(), (path.string() + ".old").c_str()) != 0)
-      return setup_failure(path);
+  for (const fs::path& path : {config_, key_file()}) {
+    std::string kept = path.string() + ".old";
+    for (int n = 2; is_present(kept); ++n) kept = path.string() + ".old" + std::to_string(n);
+    if (is_present(path) && ::rename(path.c_str(), kept.c_str()) != 0) return setup_failure(path);
+  }
   return {};
 }
 

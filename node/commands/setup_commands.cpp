@@ -213,8 +213,8 @@ Exit run_join(const Arguments& arguments, Report& report) {
   if (!setup) return report.error(setup.error());
   if (const auto written = setup->write(*invitation); !written) return report.error(written.error());
   if (setup->keeps_outbox())
-    report.say("kept the outbox, which the node sends under its new identity; former settings are in " +
-               printable(setup->config_file()) + ".old");
+    report.say("kept the outbox, which the node sends under its new identity; the former files beside " +
+               printable(setup->config_file()) + " have the suffix .old");
   return finish_setup(arguments, *setup, *invitation, report);
 }
 

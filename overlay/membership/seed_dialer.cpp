@@ -104,8 +104,10 @@ void SeedDialer::on_departure(Time now, const LinkInfo& link, bool was_neighbour
     mark_down(now, seed);
   }
   if (is_seed || !was_neighbour || !may_advertise(link.flags)) return;
+  // A first node without a store returns with another id, and knows nobody. It is the seed of its overlay.
+  const bool keeps_id = (link.flags & wire::flag_storage) != 0;
   if (link.seedless)
-    redialer_.watch(now, Redialer::Target::seedless, link.peer, link.addresses);
+    redialer_.watch(now, Redialer::Target::seedless, keeps_id ? link.peer : PeerId{}, link.addresses);
   else if (!mass_failure_.ongoing(now))
     redialer_.watch(now, Redialer::Target::neighbour, link.peer, link.addresses);
 }

@@ -142,7 +142,14 @@ class Procedures(Site):
         events = stored(self.b, "readings")
         self.assertEqual(texts(events), ["stored", "first", "second", "new"])
         self.assertEqual([event["attrs"]["$origin"] for event in events[1:3]], [first, second])
-        self.assertTrue(os.path.exists(f"{pump.folder}/boato.toml.old"))
+        former = pathlib.Path(pump.folder, "boato.toml.old")
+        settings = former.read_text()
+        os.unlink(self.lab.path("pump.invitation"))
+        self.a.execute("boato invite spare --leaf --publish readings")
+        self.need_exit(pump.run("join", "spare.invitation"), 4, "stop the device's node")
+        pump.stop()
+        pump.run("join", "spare.invitation").ok()
+        self.assertEqual(former.read_text(), settings)
 
 
 class Drill(Site):

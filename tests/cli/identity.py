@@ -66,6 +66,21 @@ class Devices(LabTest):
         until(lambda: not waiting_events(self.device), "the outbox is empty")
         self.publish("new")
         self.need_history("set-up", "waiting", "new")
+        items = self.servers[1].run("sub", "ledger", "--from", "beginning", "--exit-at-end", "--json").objects()
+        self.assertEqual([item.get("number") for item in items if item["t"] != "status"], [1, 2, 3])
+
+    def test_a_subscriber_on_a_running_device_gets_no_restored_event_again(self):
+        self.start("--leaf")
+        subscribers = [self.device.sub(topic) for topic in TOPICS]
+        self.lose_servers()
+        self.start_empty_servers()
+        until(lambda: not self.device.status()["offline"], "the device is online")
+        self.servers[0].run("restore", "saved").ok()
+        until(lambda: not waiting_events(self.device), "the outbox is empty")
+        for topic, subscriber in zip(TOPICS, subscribers):
+            self.servers[0].run("pub", topic, "command").ok()
+            subscriber.need(lambda: "command" in subscriber.out(), "the new command")
+            self.assertNotIn("set-up", subscriber.out())
 
     def test_a_returning_node_brings_back_neither_old_topics_nor_old_voters(self):
         self.start("--set", "node.storage=false")

@@ -43,8 +43,8 @@ class LostHosts(Guarded):
     def state_of(self, node_id: str) -> str:
         return {item["id"]: item["state"] for item in self.core.run("nodes", "--json").objects()}.get(node_id, "")
 
-    def lose_storage_node(self) -> str:
-        lost = self.lab.node("b", *self.ruled, "--data-dir", "lost", join=self.core)
+    def lose_storage_node(self, has_folder: bool = True) -> str:
+        lost = self.lab.node("b", *self.ruled, *(("--data-dir", "lost") if has_folder else ()), join=self.core)
         self.grant(lost, *ALL)
         until(lambda: self.state_of(lost.id) == "up", "b is registered")
         self.lost_address = lost.address
@@ -65,10 +65,10 @@ class LostHosts(Guarded):
         self.assertEqual(self.sign("grant", "b")[0]["peer"], new.id)
 
     def test_only_an_administrator_forgets_a_storage_node(self) -> None:
-        """A node that takes over an address forgets its last holder. This one does not know that it may not."""
+        """A node forgets the folderless last holder of its address. This one does not know that it may not."""
         reader = self.member("unaware")
         self.grant(reader, "--subscribe", "t")
-        lost = self.lose_storage_node()
+        lost = self.lose_storage_node(has_folder=False)
         self.grant(self.core, "--subscribe", "#")
         self.need_exit(self.core.run("nodes", "forget", lost), 4, "may not administer")
         reader.address = self.lost_address

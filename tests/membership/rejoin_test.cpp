@@ -63,6 +63,16 @@ TEST(Rejoin, ANeighbourWithoutSeedsIsDialledEverySecond) {
   link.seedless = true;
   lab.drop(link, CloseReason::cut);
   refuse_dials(lab, machine_lab::Lab::address(1), 5min);
+  EXPECT_GE(refuse_dials(lab, machine_lab::Lab::address(1), 10s), 9);
+}
+
+TEST(Rejoin, ANeighbourWithoutSeedsThatHasAStoreIsDialledByItsId) {
+  machine_lab::Lab lab;
+  LinkInfo link = lab.neighbours(1, 1).front();
+  link.seedless = true;
+  link.flags |= wire::flag_storage;
+  lab.drop(link, CloseReason::cut);
+  EXPECT_EQ(refuse_dials(lab, machine_lab::Lab::address(1), 5min), 0);
   EXPECT_GE(refuse_dials(lab, machine_lab::Lab::address(1), 10s, link.peer), 9);
 }
 

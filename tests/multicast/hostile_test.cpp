@@ -69,7 +69,7 @@ TEST(Hostile, AProcessPublishesBesideLaterStreamsOfItsIdentity) {
   lab.settle(0);
   lab.pass(seconds{1});
 
-  EXPECT_THAT(old.taken, testing::Contains(testing::Field(&TakenNotice::holders, 1U)));
+  EXPECT_TRUE(lab.at(1).core->held(tag, {old.self.id, old.self.incarnation}, {Seq{1}, Seq{1}}));
 }
 
 // What others claim of a peer's own stream, it must not believe: it knows what it has published.

@@ -4,6 +4,7 @@
 #include <boato/compaction_policy.hpp>
 
 #include "node/host/base/clock.hpp"
+#include "node/host/topics/restored_copies.hpp"
 #include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/system_topics.hpp"
@@ -67,6 +68,13 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
       filtered -= match.count;
     common_.home->count_filtered(filtered);
   }
+  const auto is_plain = [](const SubscriberIndex::Match& match) {
+    const auto& options = match.subscriber->feed->subscription().options();
+    return options.from.kind() == Start::Kind::now && options.durable.empty();
+  };
+  if ((core_.self().flags & (wire::flag_leaf | wire::flag_outbox)) != 0 &&
+      std::ranges::all_of(matches_, is_plain))
+    hide_restored_copies(core_, delivery, *batch);
   route->bytes_delivered += wanted_bytes(*batch, delivery);
   for (const auto& [subscriber, first, count] : matches_) {
     if (subscriber->feed->compacted && subscriber->feed->reader == delivery.reader)

@@ -348,9 +348,11 @@ void ReplicaManager::on(const LinkInfo& from, const wire::SettledBefore& message
 
 void ReplicaManager::start_stream_after(TopicState& topic, const StreamKey& stream, Seq last) {
   const StreamTag tag = peer_.stream_tag(topic.id, stream);
-  if (topic.on_disk())
-    topic.replication->holder->inherit(tag, stream, last, storage_.disk_journal());
-  else
+  if (topic.on_disk()) topic.replication->holder->inherit(tag, stream, last, storage_.disk_journal());
+  // The earlier events of a stream in a restored topic are in its backup, so they get no numbers as lost
+  // ones.
+  if (const TopicRecord* record = peer_.directory.find(topic.tag);
+      !topic.on_disk() || (record && record->is_restored()))
     topic.replication->holder->begin_behind(tag, stream, last);
   topics_.schedule_sequencer(topic);
 }

@@ -103,7 +103,7 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
   const Arrived* arrived = topic.multicast.publish(now, view, bytes, peer_.membership.mass_failure(now), fx);
   if (!arrived) {
     fx.tell({TopicNotice::Kind::refused, topic.application_topic().tag, peer_.self.id, 0,
-             "another process has started with this peer's identity: give each its own data folder"});
+             "another stream has the tag of this peer's stream: restart this peer"});
     manager_.destroy(now, topic.application_topic());
     return false;
   }

@@ -23,7 +23,7 @@ class PublishPath {
         manager_{manager},
         namer_{peer.slabs} {}
 
-  // False: another process uses this peer's identity. The topic is then destroyed.
+  // False: the topic has no place for this peer's stream. The topic is then destroyed.
   bool publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
   // The same for an own batch that is already signed.
   bool send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally = true);
