@@ -226,9 +226,11 @@ bool DeliveryPipeline::restore_evicted(Time now, const LinkInfo& from, TopicStat
       batch ? topic.streams.find(StreamKey{batch->publisher, batch->incarnation}) : std::nullopt;
   if (!stream || !total->was_recalled(*stream, batch->first)) return true;
   const SeqRange range{batch->first, batch->last()};
-  const bool evicted = topic.streams[*stream].accounted(range) && !total->had_turn(*stream, range.last) &&
-                       !peer_.cache.find(topic.slot, *stream, range.first);
-  if (!evicted) return true;  // new events take the normal path
+  // The cache may have a piece with the first events of the batch, and lack the later ones.
+  bool evicted = false;
+  for (Seq seq = range.first; seq <= range.last && !evicted; seq = next(seq))
+    evicted = !total->had_turn(*stream, seq) && !peer_.cache.find(topic.slot, *stream, seq);
+  if (!evicted || !topic.streams[*stream].accounted(range)) return true;  // new events take the normal path
   const bool is_placeholder = wire::is_placeholder(*batch);
   if (!is_placeholder && !topic.multicast.verify(*batch, peer_.fx)) {
     peer_.fx.refuse(DropReason::forged, from.id, from.peer, topic.tag);
