@@ -8,6 +8,7 @@
 
 #include "overlay/base/slab.hpp"
 #include "overlay/base/strong.hpp"
+#include "overlay/effects/past.hpp"
 #include "overlay/wire/batch.hpp"
 
 #include <set>

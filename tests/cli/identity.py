@@ -55,7 +55,8 @@ class Devices(LabTest):
         for server in self.servers:
             server.start()
         await_links(self.servers)
-        until(lambda: not any(node["joining"] for node in self.servers[0].run("nodes", "--json").objects()), "admission")
+        until(lambda: not any(node["joining"] for node in self.servers[0].run("nodes", "--json").objects()),
+              "all servers are admitted")
 
     def test_a_running_leaf_delivers_its_outbox_after_a_restore(self):
         self.start("--leaf")
@@ -115,7 +116,8 @@ class Nodes(LabTest):
     def test_a_remembered_address_does_not_lead_into_another_overlay(self):
         first = self.lab.node("first", disk=True)
         second = self.lab.node("second", join=first, disk=True)
-        until(lambda: second.id in pathlib.Path(self.lab.path("first/catalog")).read_text(), "the neighbour is remembered")
+        catalog = pathlib.Path(self.lab.path("first/catalog"))
+        until(lambda: catalog.exists() and second.id in catalog.read_text(), "the neighbour is remembered")
         first.stop()
         second.stop()
         stranger = self.lab.node("stranger", listen=second.address, disk=True)

@@ -87,7 +87,7 @@ def check_planted(files, errors):
     if table not in files:
         return
     core = "\n".join(read(f) for f in files if f.startswith("overlay/") and f.endswith((".hpp", ".cpp")))
-    constants = "\n".join(read(f) for f in files if f.startswith("overlay/") and f.endswith("/mutants.hpp"))
+    constants = "\n".join(read(f) for f in files if f.startswith("overlay/") and f.endswith("mutants.hpp"))
     numbers = dict(re.findall(r"inline constexpr int (\w+) = (\d+);", constants))
     planted = set(re.findall(r"BOATO_MUTANT\((\d+)\)", core))
     planted |= {numbers.get(name) for name in re.findall(r"BOATO_MUTANT\(\s*mutant::(\w+)\)", core)}
