@@ -86,9 +86,9 @@ void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
     replicas_.distrust_store(now);
   }
   // The other voters ignore a voter whose incarnation is below one that they have seen.
-  for (const auto& topic : topics_.all())
-    if (peer_.rank != rank && topic->voter() && !topic->on_disk())
-      topics_.edit_voter(*topic)->distrust_journal(peer_.rank);
+  if (peer_.rank != rank)
+    for (const auto& topic : topics_.all())
+      if (topic->voter() && !topic->on_disk()) topics_.edit_voter(*topic)->distrust_journal(peer_.rank);
   bool has_other_nodes = false;
   for (const PeerId& id : changed) {
     const NodeEntry* node = peer_.nodes.find(id);
