@@ -17,8 +17,9 @@ void hide_restored_copies(const PeerCore& core, const Delivery& delivery, Shared
       record->contract.durability != Durability::disk || record->contract.hold == Hold::checkpoint)
     return;
   if (!std::exchange(batch.aimed, true)) batch.elsewhere.assign(batch.events.size(), false);
+  std::vector<Attribute> attributes;
   for (std::uint32_t index = 0; index < batch.events.size(); ++index) {
-    std::vector<Attribute> attributes;
+    attributes.clear();
     if (wire::decode_attributes(batch.view(index).attributes, attributes) &&
         std::ranges::count(attributes, std::string_view{"$origin"}, &Attribute::name) > 0)
       batch.elsewhere[index] = true;
