@@ -63,6 +63,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(replica
     replica/holder_test.cpp
     replica/ram_store_test.cpp
+    replica/repeat_check_test.cpp
     replica/replica_set_test.cpp
     replica/settling_test.cpp
     replica/succession_test.cpp

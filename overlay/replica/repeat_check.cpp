@@ -31,25 +31,45 @@ bool contradicts(const wire::BatchView& a, const wire::BatchView& b) {
          !std::ranges::equal(events_between(a, first, last), events_between(b, first, last));
 }
 
+bool contain_all(std::span<const EventRef> batches, SeqRange range) {
+  std::vector<std::pair<Seq, Seq>> parts;
+  for (const EventRef& bytes : batches) {
+    const wire::BatchView batch = wire::view_of(bytes.bytes());
+    parts.emplace_back(batch.first, batch.last());
+  }
+  std::ranges::sort(parts);
+  Seq lacking = range.first;
+  for (const auto& [first, last] : parts)
+    if (first <= lacking) lacking = std::max(lacking, next(last));
+  return lacking > range.last;
+}
+
 void RepeatCheck::add(StreamTag stream, const EventRef& batch) {
   const bool is_queued = std::ranges::any_of(
       claims_, [&](const Claim& claim) { return std::ranges::equal(claim.batch.bytes(), batch.bytes()); });
   if (is_queued || (withholds(stream) && (claims_.size() >= claims_max || bytes_ >= claimed_bytes_max)))
     return;
   bytes_ += batch.size();
-  claims_.push_back({stream, batch});
+  const wire::BatchView view = wire::view_of(batch.bytes());
+  claims_.push_back(
+      {stream, batch, {view.publisher, view.incarnation, Seq{view.first.raw() - 1}, view.last()}});
 }
 
 const RepeatCheck::Claim* RepeatCheck::start_read() {
   return claims_.empty() || std::exchange(is_reading_, true) ? nullptr : &claims_.front();
 }
 
-RepeatCheck::Claim RepeatCheck::finish_read() {
-  Claim claim = std::move(claims_.front());
-  claims_.erase(claims_.begin());
-  bytes_ -= claim.batch.size();
+const RepeatCheck::Claim* RepeatCheck::awaiting(const StreamSpan& span) const {
+  return is_reading_ && claims_.front().open == span ? &claims_.front() : nullptr;
+}
+
+void RepeatCheck::finish_read(Seq upto) {
   is_reading_ = false;
-  return claim;
+  Claim& claim = claims_.front();
+  claim.open.from = std::max(claim.open.from, upto);
+  if (claim.open.from < claim.open.upto) return;
+  bytes_ -= claim.batch.size();
+  claims_.erase(claims_.begin());
 }
 
 bool RepeatCheck::withholds(StreamTag stream) const {

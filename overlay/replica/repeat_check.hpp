@@ -12,12 +12,15 @@
 #include "overlay/wire/batch.hpp"
 
 #include <set>
+#include <span>
 #include <vector>
 
 namespace boato {
 
 // Whether two batches of one stream have different bytes for an event that both contain.
 [[nodiscard]] bool contradicts(const wire::BatchView& a, const wire::BatchView& b);
+// Whether the batches of one stream contain every event of the range.
+[[nodiscard]] bool contain_all(std::span<const EventRef> batches, SeqRange range);
 
 class RepeatCheck {
  public:
@@ -25,6 +28,7 @@ class RepeatCheck {
   struct Claim {
     StreamTag stream;
     EventRef batch;
+    StreamSpan open;  // the events that have not been compared yet
   };
 
   // Queues a batch until the stored events with its IDs have been read. Batches beyond a budget pass as
@@ -32,9 +36,11 @@ class RepeatCheck {
   void add(StreamTag stream, const EventRef& batch);
   // The oldest queued batch, if no read is running. The caller then reads the store and calls finish_read().
   [[nodiscard]] const Claim* start_read();
-  // Ends the comparison that start_read() began, and returns its batch.
-  [[nodiscard]] Claim finish_read();
-  [[nodiscard]] bool is_reading() const { return is_reading_; }
+  // The claim whose running read is for this span, or null. A replica that was closed and opened again can
+  // get the answer to an earlier read.
+  [[nodiscard]] const Claim* awaiting(const StreamSpan& span) const;
+  // Ends the running read, which has compared the events up to `upto`. The claim stays queued with the rest.
+  void finish_read(Seq upto);
 
   // False if the stream was contested before.
   bool contest(StreamTag stream) { return contested_.insert(stream).second; }

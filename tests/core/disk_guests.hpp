@@ -134,6 +134,7 @@ class DiskGuests {
   Lab lab;
   TopicTag tag;
   std::uint32_t events = 0;
+  bool fails_reads = false;
 
  private:
   struct Disk {
@@ -161,6 +162,7 @@ class DiskGuests {
     for (const ReadWish& wish : std::exchange(disk.reads, {})) {
       BOATO_CHECK(disk.store->flush());
       HostStore::Read read = read_store(*disk.reader, wish);
+      if (fails_reads) read = {wish, {.failed = true}, {}};
       for (const auto& batch : read.batches) read.answer.batches.push_back(lab.slabs().copy(batch));
       core.on_read(lab.now(), wish, read.answer);
     }

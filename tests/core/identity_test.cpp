@@ -53,6 +53,22 @@ TEST_P(Twin, GetsAReceiptForTheSameBytes) {
 
 INSTANTIATE_TEST_SUITE_P(CacheOrStore, Twin, testing::Bool());
 
+using TwinAndStore = Twin;
+
+TEST_P(TwinAndStore, AFailedReadGivesNoReceiptForOtherBytes) {
+  site_.fails_reads = true;
+  EXPECT_FALSE(publish("other"));
+}
+
+TEST_P(TwinAndStore, AFailedReadIsRepeated) {
+  site_.fails_reads = true;
+  EXPECT_FALSE(publish("0"));
+  site_.fails_reads = false;
+  EXPECT_TRUE(publish("next"));
+}
+
+INSTANTIATE_TEST_SUITE_P(Store, TwinAndStore, testing::Values(true));
+
 TEST(Identity, AMemberThatRestartsWithALowerIncarnationIsServed) {
   Lab lab{overlay_size};
   lab.kill(2);

@@ -25,11 +25,8 @@ void contest_stream(PeerContext& peer, TopicState& topic, StreamTag stream, cons
 }
 
 void read_next_repeat(PeerContext& peer, TopicState& topic) {
-  const RepeatCheck::Claim* claim = topic.replication->holder->repeats().start_read();
-  if (!claim) return;
-  const wire::BatchView batch = wire::view_of(claim->batch.bytes());
-  const StreamSpan span{batch.publisher, batch.incarnation, Seq{batch.first.raw() - 1}, batch.last()};
-  peer.fx.read({LinkId{}, topic.tag, topic.id, RepeatCheck::reader, {span}});
+  if (const RepeatCheck::Claim* claim = topic.replication->holder->repeats().start_read())
+    peer.fx.read({LinkId{}, topic.tag, topic.id, RepeatCheck::reader, {claim->open}});
 }
 
 }  // namespace
@@ -39,6 +36,7 @@ bool check_repeat(PeerContext& peer, TopicState& topic, const LinkInfo& from, co
   const Arrived& seen = *topic.multicast.last_received();
   Holder& log = *topic.replication->holder;
   const StreamTag stream = topic.streams[seen.stream].tag();
+  read_next_repeat(peer, topic);  // repeats a read that has failed
   const KeptStream* kept = log.kept().find(stream);
   const SeqRange events{seen.batch.first, seen.batch.last()};
   if (!kept || events.first > std::max(kept->asked_upto, kept->stored.highest()) || topic.is_channel() ||
@@ -56,7 +54,7 @@ bool check_repeat(PeerContext& peer, TopicState& topic, const LinkInfo& from, co
   });
   if (!topic.on_disk()) memory.read(topic.id, kept->key, events, known);
   const bool differs = any_contradicts(known, seen.batch);
-  if (!differs && (!known.empty() || !topic.on_disk())) return true;
+  if (!differs && (!topic.on_disk() || contain_all(known, events))) return true;
 
   // Without the signature, any peer could stop a publisher's receipts.
   if (!topic.multicast.verify_last_received(from, peer.fx)) return false;
@@ -69,19 +67,17 @@ bool check_repeat(PeerContext& peer, TopicState& topic, const LinkInfo& from, co
   return true;
 }
 
-void on_repeat_read(PeerContext& peer, TopicState& topic, const ReadAnswer& answer) {
+void on_repeat_read(PeerContext& peer, TopicState& topic, const StreamSpan& span, const ReadAnswer& answer) {
   Holder& log = *topic.replication->holder;
-  if (!log.repeats().is_reading()) return;
-  const RepeatCheck::Claim claim = log.repeats().finish_read();
-  const wire::BatchView batch = wire::view_of(claim.batch.bytes());
-  // The answer may be for a replica that was closed meanwhile.
-  std::vector<EventRef> stored = answer.batches;
-  std::erase_if(stored, [&](const EventRef& bytes) {
-    const wire::BatchView other = wire::view_of(bytes.bytes());
-    return other.publisher != batch.publisher || other.incarnation != batch.incarnation;
-  });
-  if (any_contradicts(stored, batch)) contest_stream(peer, topic, claim.stream, batch);
-  log.acknowledge_again(claim.stream);
+  const RepeatCheck::Claim* claim = log.repeats().awaiting(span);
+  if (!claim) return;
+  if (answer.failed) return log.repeats().finish_read(span.from);
+  const StreamTag stream = claim->stream;
+  const wire::BatchView batch = wire::view_of(claim->batch.bytes());
+  if (any_contradicts(answer.batches, batch)) contest_stream(peer, topic, stream, batch);
+  const bool is_cut = answer.more && !answer.batches.empty();
+  log.repeats().finish_read(is_cut ? wire::view_of(answer.batches.back().bytes()).last() : span.upto);
+  log.acknowledge_again(stream);
   log.tell(peer.fx);
   read_next_repeat(peer, topic);
 }

@@ -12,6 +12,6 @@ class RamStore;
 // Examines the batch that the topic's multicast has just received. False: the replica must not store it.
 [[nodiscard]] bool check_repeat(PeerContext& peer, TopicState& topic, const LinkInfo& from,
                                 const RamStore& memory);
-void on_repeat_read(PeerContext& peer, TopicState& topic, const ReadAnswer& answer);
+void on_repeat_read(PeerContext& peer, TopicState& topic, const StreamSpan& span, const ReadAnswer& answer);
 
 }  // namespace boato

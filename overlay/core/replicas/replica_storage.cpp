@@ -160,7 +160,7 @@ bool ReplicaStorage::on_read(Time now, TopicState& topic, const ReadWish& wish, 
     return true;
   }
   if (wish.reader == RepeatCheck::reader && wish.to == LinkId{}) {
-    on_repeat_read(peer_, topic, answer);
+    on_repeat_read(peer_, topic, wish.ranges.front(), answer);
     return true;
   }
   if (wish.reader == Trimmer::reader && wish.to == LinkId{}) {
