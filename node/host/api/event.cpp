@@ -6,6 +6,7 @@
 #include "node/util/start_text.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/origin.hpp"
 
 #include <algorithm>
 #include <array>
@@ -30,7 +31,7 @@ EventId Event::id() const {
 }
 
 EventId original_id(const Event& event) {
-  const auto* origin = std::get_if<std::string_view>(event.find("$origin"));
+  const auto* origin = std::get_if<std::string_view>(event.find(wire::origin_attribute));
   return origin ? parse_event_id(*origin).value_or(event.id()) : event.id();
 }
 

@@ -13,6 +13,7 @@
 #include "overlay/membership/domains.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/event_topic.hpp"
+#include "overlay/wire/origin.hpp"
 #include "overlay/wire/target.hpp"
 
 #include <algorithm>
@@ -26,7 +27,7 @@ namespace boato {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-constexpr std::string_view origin_name = "$origin", time_name = "$time";
+constexpr std::string_view origin_name = wire::origin_attribute, time_name = "$time";
 constexpr std::size_t unconfirmed_max = 1000;
 
 std::string origin_of(const wire::BatchView& batch, std::uint64_t seq) {

@@ -11,6 +11,7 @@
 #include "overlay/membership/domains.hpp"
 #include "overlay/parse/restore_topic.hpp"
 #include "overlay/queue/settings.hpp"
+#include "overlay/wire/origin.hpp"
 
 namespace boato::backup {
 namespace {
@@ -102,7 +103,7 @@ Result<void> check_unused(Job& job, const TopicContents& topic, const RestoreJou
   const auto on_item = [&](const Item& item) -> Result<void> {
     if (!journal.resumes()) return used;
     const auto* event = std::get_if<Event>(&item);
-    if (!event || event->find("$origin")) return job.report();
+    if (!event || event->find(wire::origin_attribute)) return job.report();
     const bool is_old = std::cmp_less_equal(event->time().time_since_epoch().count(), topic.events.newest_us);
     return is_old ? job.report() : used;
   };

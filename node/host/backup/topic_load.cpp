@@ -12,6 +12,7 @@
 #include "node/host/topics/peer_common.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/origin.hpp"
 #include "overlay/wire/target.hpp"
 
 namespace boato::backup {
@@ -89,11 +90,9 @@ Result<void> TopicLoad::publish(const Topic& topic, const wire::EventView& event
   if (&topic == &topic_ && topic_.contract().hold == Hold::checkpoint && ext.keep_from <= count_ + 1)
     options.keep_from = std::max(keep_from, ext.keep_from);
   std::string origin_text;
-  if (origin.seq > 0 &&
-      std::ranges::count(options.attributes, std::string_view{"$origin"}, &Attribute::name) == 0) {
-    origin_text = to_text(origin.publisher) + ':' + std::to_string(origin.incarnation) + ':' +
-                  std::to_string(origin.seq);
-    options.attributes.push_back({"$origin", std::string_view{origin_text}});
+  if (origin.seq > 0 && !wire::has_origin(options.attributes)) {
+    origin_text = wire::origin_value(origin);
+    options.attributes.push_back({wire::origin_attribute, std::string_view{origin_text}});
   }
   const auto send = [&] {
     return TopicAccess::republish(topic, event, options, for_some ? ext.target : Bytes{});

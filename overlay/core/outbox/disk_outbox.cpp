@@ -78,7 +78,7 @@ bool DiskOutbox::takes(const TopicState& topic) const {
 bool DiskOutbox::holds_back(const TopicState& topic) const {
   const auto at = entries_.find(topic.tag);
   if (at != entries_.end() && (at->second.log.has_unsent() || at->second.awaits_restore)) return true;
-  if (follows_moved(topic.tag)) return true;
+  if (moved_to(topic.tag)) return true;
   if (topic.roster().has_sponsor() && !topic.multicast.caster().entry()) return true;
   // The members on this side of a partition go on getting events, as far as memory allows.
   return !reaches_replica_quorum(topic) &&
@@ -178,18 +178,17 @@ void DiskOutbox::follow_topic(Time now, Entry& entry) {
        peer_.directory.find(restore_topic));
 }
 
-bool DiskOutbox::follows_moved(TopicTag topic) const {
-  return std::ranges::any_of(active_, [&](TopicTag tag) {
-    const Entry& entry = entries_.at(tag);
-    return tag != topic && entry.destination() == topic && !entry.log.empty();
-  });
+std::optional<TopicTag> DiskOutbox::moved_to(TopicTag topic) const {
+  for (const TopicTag tag : active_)
+    if (const Entry& entry = entries_.at(tag);
+        tag != topic && entry.destination() == topic && !entry.log.empty())
+      return tag;
+  return std::nullopt;
 }
 
 DiskOutbox::Entry* DiskOutbox::sender_to(TopicTag topic) {
-  for (const TopicTag tag : active_)
-    if (Entry& entry = entries_.at(tag); tag != topic && entry.destination() == topic && !entry.log.empty())
-      return &entry;
-  return active_.contains(topic) ? &entries_.at(topic) : nullptr;
+  const TopicTag tag = moved_to(topic).value_or(topic);
+  return active_.contains(tag) ? &entries_.at(tag) : nullptr;
 }
 
 // --- Sending.
@@ -260,8 +259,7 @@ bool DiskOutbox::advance(Time now, TopicTag own, Entry& entry) {
         log.release(Seq{topic->own_stream.last().raw() - topic->replication->settling.unsettled()});
       else
         settle_earlier(now, *topic, entry);
-      if (!entry.awaits_restore && (own == tag ? !follows_moved(tag) : sender_to(tag) == &entry))
-        send_backlog(now, *topic, entry);
+      if (!entry.awaits_restore && moved_to(tag).value_or(tag) == own) send_backlog(now, *topic, entry);
     }
   }
   log.run(now, peer_.fx);

@@ -67,8 +67,8 @@ class DiskOutbox {
 
   // The outbox whose earlier streams go to this topic, or null.
   [[nodiscard]] Entry* sender_to(TopicTag topic);
-  // An outbox of an earlier topic of the name has events for this one.
-  [[nodiscard]] bool follows_moved(TopicTag topic) const;
+  // An earlier topic of the name whose outbox has events for this one.
+  [[nodiscard]] std::optional<TopicTag> moved_to(TopicTag topic) const;
   void follow_topic(Time now, Entry& entry);
   void watch_progress(Time now, Entry& entry) const;
   [[nodiscard]] std::string stall(Time now, const Entry& entry) const;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/outbox/moved_batch.hpp"
 
-#include "overlay/base/text.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/batch.hpp"
+#include "overlay/wire/origin.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -26,13 +26,10 @@ std::vector<std::byte> moved_ext(Bytes encoded, const wire::Cause& follows) {
 }
 
 std::vector<std::byte> with_origin(Bytes encoded, const wire::BatchView& batch, Seq seq) {
-  constexpr std::string_view name = "$origin";
-  const std::string id = to_text(batch.publisher) + ':' + std::to_string(batch.incarnation.raw()) + ':' +
-                         std::to_string(seq.raw());
+  const std::string id = wire::origin_value({batch.publisher, batch.incarnation.raw(), seq.raw()});
   std::vector<Attribute> attributes;
-  if (wire::decode_attributes(encoded, attributes) &&
-      std::ranges::count(attributes, name, &Attribute::name) == 0) {
-    attributes.push_back({name, std::string_view{id}});
+  if (wire::decode_attributes(encoded, attributes) && !wire::has_origin(attributes)) {
+    attributes.push_back({wire::origin_attribute, std::string_view{id}});
     std::vector<std::byte> extended(wire::attribute_bytes_max);
     if (const auto size = wire::encode_attributes(attributes, extended))
       return {extended.data(), extended.data() + *size};

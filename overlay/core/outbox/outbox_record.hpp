@@ -28,8 +28,8 @@ struct OutboxRecord {
   TopicId topic;  // in which the events were accepted
   std::string name;
   TopicId destination;
-  Digest
-      home{};  // of the declaration and the identity that `acknowledged` and `move` are for; zero in format 1
+  // The hash of the declaration and the identity that `acknowledged` and `move` are for. Zero in format 1.
+  Digest home{};
   std::map<Incarnation, Stream> streams{};
 };
 
