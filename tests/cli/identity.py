@@ -73,6 +73,8 @@ class Devices(LabTest):
     def test_a_subscriber_on_a_running_device_gets_no_restored_event_again(self):
         self.start("--leaf")
         subscribers = [self.device.sub(topic) for topic in TOPICS]
+        for topic in TOPICS:
+            self.device.sub(topic, "--from", "beginning")
         self.lose_servers()
         self.start_empty_servers()
         until(lambda: not self.device.status()["offline"], "the device is online")
@@ -93,6 +95,25 @@ class Devices(LabTest):
         self.need_history("set-up", "waiting")
         self.servers[2].kill()
         self.servers[0].run("topic", "create", "another", *DISK).ok()
+
+    def test_a_second_restore_wins_although_its_clock_is_behind(self):
+        self.start("--set", "node.storage=false")
+        self.lose_servers()
+        self.device.stop()
+        self.start_empty_servers()
+        self.servers[0].run("restore", "saved").ok()
+        self.device.start()
+        self.need_history("set-up", "waiting")
+
+        shutil.rmtree(self.lab.path("saved"))
+        self.lose_servers()
+        self.device.stop()
+        for server in self.servers:
+            server.clock = -3600
+        self.start_empty_servers()
+        self.servers[0].run("restore", "saved").ok()
+        self.device.start()
+        self.need_history("set-up", "waiting", "waiting")
 
     def test_an_outbox_follows_a_topic_that_is_removed_and_restored(self):
         self.start("--leaf")

@@ -37,7 +37,7 @@ void Feed::restart(Start from) {
 }
 
 void Feed::foresee(SharedBatch* batch, std::uint32_t index, std::uint32_t count) {
-  if (!filter_ && !batch->aimed && takes_all_of(*batch)) return foresight_->come(batch, index, count);
+  if (takes_every_event(*batch)) return foresight_->come(batch, index, count);
   for (std::uint32_t i = index; i < index + count; ++i)
     if (takes(*batch, i)) foresight_->come(batch, i, 1);
 }
@@ -61,8 +61,7 @@ void Feed::take(const FeedTopic& from, SharedBatch* batch, std::uint32_t index, 
 }
 
 std::uint32_t Feed::offer(SharedBatch* batch, std::uint32_t index, std::uint32_t count) {
-  if (!filter_ && !batch->aimed && takes_all_of(*batch))
-    return subscription_->offer(batch, index, count, drops_) ? count : 0;
+  if (takes_every_event(*batch)) return subscription_->offer(batch, index, count, drops_) ? count : 0;
   bool wanted = count > 0 && takes(*batch, index);
   for (std::uint32_t done = 0, run = 0; done < count; done += run) {
     bool next = wanted;

@@ -123,8 +123,15 @@ class Feed {
   std::uint32_t offer(SharedBatch* batch, std::uint32_t index, std::uint32_t count);
   bool takes(SharedBatch& batch, std::uint32_t index) {
     const bool ours = !batch.aimed || !batch.elsewhere[index] || subscription_->options().also_for_others;
-    return ours && (takes_all_of(batch) || takes_topic(batch, index)) &&
-           (!filter_ || filter_->takes(batch, index));
+    return ours && !(batch.is_restored(index) && is_plain()) &&
+           (takes_all_of(batch) || takes_topic(batch, index)) && (!filter_ || filter_->takes(batch, index));
+  }
+  bool takes_every_event(const SharedBatch& batch) {
+    return !filter_ && !batch.aimed && batch.restored.empty() && takes_all_of(batch);
+  }
+  [[nodiscard]] bool is_plain() const {
+    return subscription_->options().from.kind() == Start::Kind::now &&
+           subscription_->options().durable.empty();
   }
   // Which topic each event is of, if others of its domain travel with it.
   [[nodiscard]] bool takes_topic(const SharedBatch& batch, std::uint32_t index) const {

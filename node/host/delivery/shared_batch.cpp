@@ -153,6 +153,7 @@ void BatchHome::clean(SharedBatch* batch) {
   lent_bytes_.fetch_sub(batch->bytes.size(), std::memory_order_relaxed);
   batch->bytes = EventRef{};
   batch->events.clear();
+  batch->restored.clear();
   batch->read.store(false, std::memory_order_relaxed);
 }
 

@@ -46,7 +46,8 @@ struct SharedBatch {
 
   std::vector<bool> elsewhere;           // if aimed: events that are for other members, by their targets
   std::vector<wire::EventTopic> topics;  // if named: of each event; without a name: `topic`
-  std::vector<bool> former;  // if named: of a topic that was deleted, and has a successor of that name
+  std::vector<bool> former;    // if named: of a topic that was deleted, and has a successor of that name
+  std::vector<bool> restored;  // if not empty: the events that a restore has published again
 
   // Attributes and extras, read at most once a batch, on the application's side (delivery thread or poll).
   std::mutex reading;
@@ -68,6 +69,7 @@ struct SharedBatch {
     return named && !topics[index].name.empty() ? topics[index].name : std::string_view{*topic};
   }
   [[nodiscard]] bool is_former(std::uint32_t index) const { return named && former[index]; }
+  [[nodiscard]] bool is_restored(std::uint32_t index) const { return !restored.empty() && restored[index]; }
   // False: this event must not be handed out. Call before making an Event of it.
   [[nodiscard]] bool look_through(std::uint32_t index);
   [[nodiscard]] wire::EventView view(std::uint32_t index) const;

@@ -68,13 +68,6 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
       filtered -= match.count;
     common_.home->count_filtered(filtered);
   }
-  const auto is_plain = [](const SubscriberIndex::Match& match) {
-    const auto& options = match.subscriber->feed->subscription().options();
-    return options.from.kind() == Start::Kind::now && options.durable.empty();
-  };
-  if ((core_.self().flags & (wire::flag_leaf | wire::flag_outbox)) != 0 &&
-      std::ranges::all_of(matches_, is_plain))
-    hide_restored_copies(core_, delivery, *batch);
   route->bytes_delivered += wanted_bytes(*batch, delivery);
   for (const auto& [subscriber, first, count] : matches_) {
     if (subscriber->feed->compacted && subscriber->feed->reader == delivery.reader)
@@ -92,7 +85,7 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
 // The size of the events that at least one of `matches_` takes.
 std::size_t Dispatcher::wanted_bytes(SharedBatch& batch, const Delivery& delivery) const {
   const auto takes_all = [&](const SubscriberIndex::Match& match) { return !match.subscriber->filter(); };
-  const bool all = !batch.aimed && std::ranges::any_of(matches_, takes_all);
+  const bool all = !batch.aimed && batch.restored.empty() && std::ranges::any_of(matches_, takes_all);
   if (all && delivery.count == batch.events.size()) return wire::events_of(delivery.batch.bytes()).size();
   std::size_t bytes = 0;
   for (std::uint32_t i = delivery.index; i < std::uint32_t{delivery.index} + delivery.count; ++i) {
@@ -358,6 +351,7 @@ void Dispatcher::close() {
 SharedBatch* Dispatcher::share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops) {
   SharedBatch* batch = common_.home->lend(bytes, route.name, hops);
   if (batch->named && !has_wildcard(*route.name)) mark_deleted_topics(*batch);
+  mark_restored_copies(core_, route.tag, *batch);
   if (!batch->aimed) return batch;
   batch->elsewhere.resize(batch->events.size());
   for (std::uint32_t i = 0; i < batch->events.size(); ++i)

@@ -5,13 +5,14 @@
 // they may be commands. The subscription has got a gap with a period when its topic was replaced.
 #pragma once
 
+#include "overlay/base/strong.hpp"
+
 namespace boato {
 
 class PeerCore;
-struct Delivery;
 struct SharedBatch;
 
-// Marks the copies in the batch as events for other members.
-void hide_restored_copies(const PeerCore& core, const Delivery& delivery, SharedBatch& batch);
+// Fills `batch.restored` on a device.
+void mark_restored_copies(const PeerCore& core, TopicTag topic, SharedBatch& batch);
 
 }  // namespace boato
