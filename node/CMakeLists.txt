@@ -5,50 +5,121 @@ if("node" IN_LIST BOATO_UNOPTIMISED)
   add_compile_options(-O0)
 endif()
 
-# boato::host: one peer on a libuv loop of its own; implements the public API.
+# The engine: one peer without I/O. boato::host and the simulator both contain its objects.
+set(engine_sources
+  engine/access/access_keeper.cpp
+  engine/access/grant_watch.cpp
+  engine/access/own_rights.cpp
+  engine/api/aiming.cpp
+  engine/api/compaction.cpp
+  engine/api/compactor.cpp
+  engine/api/event.cpp
+  engine/api/history_items.cpp
+  engine/api/key_value.cpp
+  engine/api/lease.cpp
+  engine/api/log_reads.cpp
+  engine/api/machine_checkpoints.cpp
+  engine/api/machine_replica.cpp
+  engine/api/members.cpp
+  engine/api/name_calls.cpp
+  engine/api/name_checks.cpp
+  engine/api/partition_router.cpp
+  engine/api/partition_watch.cpp
+  engine/api/partitioned_source.cpp
+  engine/api/pending_batch.cpp
+  engine/api/queue.cpp
+  engine/api/queue_events.cpp
+  engine/api/queue_opening.cpp
+  engine/api/request.cpp
+  engine/api/state_comparison.cpp
+  engine/api/subscribing.cpp
+  engine/api/subscription.cpp
+  engine/api/topic.cpp
+  engine/api/topic_calls.cpp
+  engine/base/drop_table.cpp
+  engine/base/pending_calls.cpp
+  engine/delivery/backlog.cpp
+  engine/delivery/compacted_history.cpp
+  engine/delivery/compacted_part.cpp
+  engine/delivery/endorsements.cpp
+  engine/delivery/event_causes.cpp
+  engine/delivery/event_filter.cpp
+  engine/delivery/feed.cpp
+  engine/delivery/foresight.cpp
+  engine/delivery/log.cpp
+  engine/delivery/log_replay.cpp
+  engine/delivery/newest.cpp
+  engine/delivery/shared_batch.cpp
+  engine/delivery/subscription_state.cpp
+  engine/engine.cpp
+  engine/keys/endorsement_exchange.cpp
+  engine/keys/key_index.cpp
+  engine/keys/key_server.cpp
+  engine/keys/key_service.cpp
+  engine/local_services.cpp
+  engine/publish/outbox.cpp
+  engine/publish/receipts.cpp
+  engine/publish/refusal_log.cpp
+  engine/publish/verdict_book.cpp
+  engine/queues/binding.cpp
+  engine/queues/descriptions.cpp
+  engine/queues/group_feed.cpp
+  engine/queues/lease_feed.cpp
+  engine/queues/local_queues.cpp
+  engine/queues/open_queue.cpp
+  engine/queues/operation_outlet.cpp
+  engine/queues/queue_handle.cpp
+  engine/requests/local_requests.cpp
+  engine/requests/request_state.cpp
+  engine/requests/responder_state.cpp
+  engine/shutdown.cpp
+  engine/topics/audit_publisher.cpp
+  engine/topics/combined_filter.cpp
+  engine/topics/cursor_survey.cpp
+  engine/topics/dispatcher.cpp
+  engine/topics/handle_table.cpp
+  engine/topics/history_feeds.cpp
+  engine/topics/last_value_feeds.cpp
+  engine/topics/local_topics.cpp
+  engine/topics/member_waiter.cpp
+  engine/topics/prefix_mover.cpp
+  engine/topics/publish_pump.cpp
+  engine/topics/replay_readers.cpp
+  engine/topics/restored_copies.cpp
+  engine/topics/subscriber_index.cpp
+  engine/topics/subscription_table.cpp
+  engine/topics/topic_errors.cpp
+  engine/topics/topic_opener.cpp
+  util/nearest.cpp
+  util/start_text.cpp
+  util/unicode.cpp
+  util/units.cpp
+)
+
+# boato::host: one engine on a libuv loop of its own; implements the public API.
 set(host_sources
-  host/access/access_keeper.cpp
-  host/access/grant_watch.cpp
-  host/access/own_rights.cpp
   host/api/access.cpp
   host/api/administration.cpp
   host/api/catalog_wait.cpp
-  host/api/device.cpp
-  host/api/name_calls.cpp
-  host/api/nodes.cpp
-  host/api/aiming.cpp
-  host/api/compaction.cpp
-  host/api/compactor.cpp
   host/api/control_frames.cpp
-  host/api/event.cpp
+  host/api/device.cpp
   host/api/group.cpp
   host/api/history_scan.cpp
   host/api/key_value.cpp
-  host/api/lease.cpp
   host/api/log_admin.cpp
-  host/api/log_reads.cpp
   host/api/lookup.cpp
   host/api/machine.cpp
-  host/api/machine_checkpoints.cpp
   host/api/network_state.cpp
-  host/api/partition_router.cpp
-  host/api/partition_watch.cpp
-  host/api/partitioned_source.cpp
+  host/api/nodes.cpp
   host/api/peer.cpp
-  host/api/pending_batch.cpp
   host/api/queue.cpp
-  host/api/queue_events.cpp
   host/api/queue_moving.cpp
-  host/api/queue_opening.cpp
   host/api/reports.cpp
   host/api/request.cpp
-  host/api/state_comparison.cpp
   host/api/storage.cpp
-  host/api/subscribing.cpp
   host/api/subscription.cpp
   host/api/system_topics.cpp
   host/api/topic.cpp
-  host/api/topic_calls.cpp
   host/api/transfer.cpp
   host/backup/back_up.cpp
   host/backup/backup_file.cpp
@@ -65,10 +136,10 @@ set(host_sources
   host/backup/topic_dump.cpp
   host/backup/topic_load.cpp
   host/base/addresses.cpp
-  host/base/drop_table.cpp
+  host/base/delivery_thread.cpp
   host/base/durable_files.cpp
+  host/base/host_waker.cpp
   host/base/loop_lender.cpp
-  host/base/pending_calls.cpp
   host/base/stand_in.cpp
   host/base/transfer_files.cpp
   host/config/admission.cpp
@@ -77,28 +148,8 @@ set(host_sources
   host/config/key_print.cpp
   host/config/secrets.cpp
   host/config/settings.cpp
-  host/delivery/backlog.cpp
-  host/delivery/compacted_history.cpp
-  host/delivery/compacted_part.cpp
-  host/delivery/delivery_thread.cpp
-  host/delivery/endorsements.cpp
-  host/delivery/event_causes.cpp
-  host/delivery/event_filter.cpp
-  host/delivery/feed.cpp
-  host/delivery/foresight.cpp
-  host/delivery/log.cpp
-  host/delivery/log_replay.cpp
-  host/delivery/newest.cpp
-  host/delivery/shared_batch.cpp
-  host/delivery/subscription_state.cpp
   host/connectivity.cpp
   host/host.cpp
-  host/join_gate.cpp
-  host/local_services.cpp
-  host/observers.cpp
-  host/own_description.cpp
-  host/persistence.cpp
-  host/shutdown.cpp
   host/inspect/descriptor_watch.cpp
   host/inspect/device_watch.cpp
   host/inspect/event_tree.cpp
@@ -114,10 +165,7 @@ set(host_sources
   host/inspect/routing_metrics.cpp
   host/inspect/state_log.cpp
   host/inspect/survey.cpp
-  host/keys/endorsement_exchange.cpp
-  host/keys/key_index.cpp
-  host/keys/key_server.cpp
-  host/keys/key_service.cpp
+  host/join_gate.cpp
   host/net/acceptor.cpp
   host/net/address_choice.cpp
   host/net/beacon.cpp
@@ -130,51 +178,18 @@ set(host_sources
   host/net/network_dial.cpp
   host/net/own_addresses.cpp
   host/net/seed_list.cpp
-  host/publish/outbox.cpp
-  host/publish/receipts.cpp
-  host/publish/refusal_log.cpp
-  host/publish/verdict_book.cpp
-  host/queues/binding.cpp
-  host/queues/descriptions.cpp
-  host/queues/group_feed.cpp
-  host/queues/lease_feed.cpp
-  host/queues/local_queues.cpp
-  host/queues/open_queue.cpp
-  host/queues/operation_outlet.cpp
-  host/queues/queue_handle.cpp
-  host/requests/local_requests.cpp
-  host/requests/request_state.cpp
-  host/requests/responder_state.cpp
-  host/storage/device_store.cpp
-  host/storage/host_store.cpp
+  host/observers.cpp
+  host/own_description.cpp
+  host/persistence.cpp
   host/storage/catalog_file.cpp
   host/storage/catalog_keeper.cpp
+  host/storage/device_store.cpp
+  host/storage/host_store.cpp
   host/storage/nodes_file.cpp
   host/storage/store_reads.cpp
   host/storage/store_refill.cpp
   host/storage/topic_file.cpp
-  host/topics/audit_publisher.cpp
-  host/topics/combined_filter.cpp
-  host/topics/cursor_survey.cpp
-  host/topics/dispatcher.cpp
-  host/topics/restored_copies.cpp
-  host/topics/handle_table.cpp
-  host/topics/history_feeds.cpp
-  host/topics/last_value_feeds.cpp
-  host/topics/local_topics.cpp
-  host/topics/member_waiter.cpp
-  host/topics/prefix_mover.cpp
-  host/topics/publish_pump.cpp
-  host/topics/replay_readers.cpp
-  host/topics/subscriber_index.cpp
-  host/topics/subscription_table.cpp
-  host/topics/topic_errors.cpp
-  host/topics/topic_opener.cpp
   loop/loop.cpp
-  util/nearest.cpp
-  util/unicode.cpp
-  util/start_text.cpp
-  util/units.cpp
 )
 
 # The durable store of a replica, on SQLite.
@@ -337,6 +352,16 @@ set(program_sources
   util/signals.cpp
 )
 
+add_library(boato_engine OBJECT ${engine_sources})
+target_include_directories(boato_engine PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(boato_engine PUBLIC boato PRIVATE boato_warnings boato_msgpack PkgConfig::utf8proc)
+boato_unity(boato_engine)
+boato_unit(boato_engine node_engine engine/access engine/base engine/delivery engine/publish engine/requests util)
+boato_unit(boato_engine node_engine_queues engine/keys)
+boato_join_units(boato_engine node_engine node_engine_api node_engine_queues node_engine_topics)
+boato_precompile(boato_engine <condition_variable> <mutex> <thread>)
+boato_precompile_parts(boato_engine include/boato/peer.hpp overlay/effects/effects.hpp overlay/effects/self.hpp)
+
 if(store_sources)
   add_library(boato_store STATIC ${store_sources})
   set_target_properties(boato_store PROPERTIES EXPORT_NAME store)
@@ -351,7 +376,7 @@ if(store_sources)
 endif()
 
 if(host_sources)
-  add_library(boato_host STATIC ${host_sources})
+  add_library(boato_host STATIC ${host_sources} $<TARGET_OBJECTS:boato_engine>)
   add_library(boato::host ALIAS boato_host)
   set_target_properties(boato_host PROPERTIES EXPORT_NAME host)
   target_include_directories(boato_host PRIVATE ${PROJECT_SOURCE_DIR})
@@ -364,11 +389,11 @@ if(host_sources)
     target_compile_definitions(boato_host PRIVATE BOATO_OPENSSL)
   endif()
   boato_unity(boato_host)
-  boato_unit(boato_host api host/api host/base loop util)
+  boato_unit(boato_host api host/api host/base loop)
   boato_unit(boato_host frames host/api/control_frames.cpp)
-  boato_unit(boato_host io host/config host/delivery host/net host/storage)
-  boato_unit(boato_host node_host host/access host/inspect host/publish host/requests)
-  boato_join_units(boato_host api frames node_host node_host_queues node_host_topics)
+  boato_unit(boato_host io host/config host/net host/storage)
+  boato_unit(boato_host node_host host/inspect)
+  boato_join_units(boato_host api frames node_host)
   boato_precompile(boato_host <condition_variable> <mutex> <thread>)
   boato_precompile_parts(boato_host include/boato/peer.hpp overlay/effects/effects.hpp overlay/effects/self.hpp)
 endif()
@@ -390,7 +415,7 @@ if(BOATO_BUILD_C)
   # Not named libboato: -lboato must keep finding the static C++ library.
   add_library(boato_c SHARED c/api.cpp c/batches.cpp c/control.cpp c/groups.cpp c/items.cpp c/options.cpp c/port.cpp)
   add_library(boato::c ALIAS boato_c)
-  set_target_properties(boato boato_control boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  set_target_properties(boato boato_control boato_engine boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
   set_target_properties(boato_c PROPERTIES EXPORT_NAME c SOVERSION 1 VERSION 1.0.0)
   target_include_directories(boato_c PRIVATE ${PROJECT_SOURCE_DIR}
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

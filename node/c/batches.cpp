@@ -2,7 +2,7 @@
 // The functions of boato.h that take or return several messages.
 #include "node/c/handles.hpp"
 #include "node/c/options.hpp"
-#include "node/host/publish/lone_events.hpp"
+#include "node/engine/publish/lone_events.hpp"
 
 namespace boato::c {
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/format/item_json.hpp"
 
+#include "node/engine/delivery/event_causes.hpp"
 #include "node/format/reader_names.hpp"
-#include "node/host/delivery/event_causes.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Owns the sockets of a peer, and keeps its seeds, addresses and network keys current. Loop thread only.
+// The engine's network port. It owns the sockets of a peer, and keeps its seeds, addresses and network keys
+// current. Loop thread only.
 #pragma once
 
 #include "node/host/inspect/network_monitor.hpp"
@@ -13,7 +14,7 @@
 
 namespace boato {
 
-class Connectivity {
+class Connectivity final : public NetworkPort {
  public:
   Connectivity(const HostParts& parts, OwnDescription& own, const Network::Parts& network);
 
@@ -24,6 +25,21 @@ class Connectivity {
   void start_address_check(Time now);
   void check_limits(TightLimits& limits) const;
   [[nodiscard]] bool has_joined(Time now) const;
+
+  void send(Time now, LinkId link, Flow flow, Bytes envelope, EventRef body) override {
+    network_->send(now, link, flow, envelope, std::move(body));
+  }
+  void dial(Time now, const DialWish& wish) override {
+    seeds_->on_dial(now, wish);
+    network_->dial(now, wish);
+  }
+  void close(Time now, LinkId link, CloseReason why) override { network_->close(now, link, why); }
+  void flush(Time now) override { network_->flush(now); }
+  bool report(Time now) override { return network_->report(now); }
+  void stop_accepting() override { network_->stop_accepting(); }
+  [[nodiscard]] bool flushed() const override { return network_->flushed(); }
+  void close_all(Time now, CloseReason why) override { network_->close_all(now, why); }
+  [[nodiscard]] bool has_links() const override { return !network_->empty(); }
 
   [[nodiscard]] Network& network() { return *network_; }
   [[nodiscard]] SeedList& seeds() { return *seeds_; }

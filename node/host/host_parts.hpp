@@ -3,9 +3,9 @@
 
 #include <boato/peer.hpp>
 
+#include "node/host/base/host_common.hpp"
 #include "node/host/config/secrets.hpp"
 #include "node/host/config/settings.hpp"
-#include "node/host/topics/peer_common.hpp"
 
 namespace boato {
 
@@ -15,7 +15,7 @@ struct HostParts {
   Settings settings;
   Secrets::Owner secrets;
   std::vector<std::byte> attributes;  // encoded
-  std::shared_ptr<PeerCommon> common;
+  std::shared_ptr<HostCommon> common;
   std::string store_folder;  // empty: this peer keeps nothing
   std::string catalog_path;  // empty: this peer remembers nothing
   std::string nodes_path;    // the same

@@ -83,6 +83,12 @@ void Observers::on_drop(Time now, const Drop& drop) {
                          Error{Errc::not_allowed, "invalid signature in data from " + to_text(drop.peer)});
 }
 
+void Observers::step(Time now) {
+  reports_.step(now);
+  inspector_.collect_responses(now);
+  device_.update(now);
+}
+
 void Observers::tick(Time now, bool is_closing) {
   inspector_.on_tick(now);
   descriptors_.tick(now, log_);

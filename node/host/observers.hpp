@@ -3,6 +3,8 @@
 // Loop thread only.
 #pragma once
 
+#include "node/engine/engine_observer.hpp"
+#include "node/engine/local_services.hpp"
 #include "node/host/connectivity.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"
 #include "node/host/inspect/device_watch.hpp"
@@ -11,11 +13,11 @@
 #include "node/host/inspect/node_reporter.hpp"
 #include "node/host/inspect/report_exchange.hpp"
 #include "node/host/inspect/state_log.hpp"
-#include "node/host/local_services.hpp"
+#include "node/host/persistence.hpp"
 
 namespace boato {
 
-class Observers {
+class Observers final : public EngineObserver {
  public:
   struct Observed {
     const HostParts& parts;
@@ -30,15 +32,18 @@ class Observers {
 
   [[nodiscard]] HostInspector& inspector() { return inspector_; }
   [[nodiscard]] DeviceWatch& device() { return device_; }
-  [[nodiscard]] NodeLog& node_log() { return node_log_; }
   [[nodiscard]] NodeReporter& reporter() { return reporter_; }
   [[nodiscard]] ReportExchange& reports() { return reports_; }
   [[nodiscard]] std::vector<Metric> metrics(Time now);
 
-  void on_notice(Time now, const TopicNotice& notice);
-  void on_dial(Time now, const DialWish& wish) { state_log_.on_dial(now, wish); }
-  void on_note(const Note& note) { counts_[static_cast<std::size_t>(note.counter)] += note.n; }
-  void on_drop(Time now, const Drop& drop);
+  void on_notice(Time now, const TopicNotice& notice) override;
+  void on_dial(Time now, const DialWish& wish) override { state_log_.on_dial(now, wish); }
+  void on_note(const Note& note) override { counts_[static_cast<std::size_t>(note.counter)] += note.n; }
+  void on_drop(Time now, const Drop& drop) override;
+  void on_stop(std::span<const StopRisk> risks) override { node_log_.warn_of_stop(risks); }
+  bool on_direct(Time now, const DirectMessage& message) override { return reports_.on_direct(now, message); }
+  void step(Time now) override;
+  [[nodiscard]] Time next_deadline() const override { return reports_.next_deadline(); }
   void tick(Time now, bool is_closing);
 
  private:
@@ -53,7 +58,7 @@ class Observers {
   StateLog state_log_;
   NodeLog node_log_{core_, log_};
   HostInspector inspector_;
-  DeviceWatch device_{common_, core_, observed_.connectivity.network(), log_};
+  DeviceWatch device_{core_, observed_.connectivity.network(), log_};
   NodeReporter reporter_;
   ReportExchange reports_;
 };

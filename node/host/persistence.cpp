@@ -2,6 +2,7 @@
 #include "node/host/persistence.hpp"
 
 #include "node/host/base/clock.hpp"
+#include "node/host/config/identity_file.hpp"
 #include "node/host/storage/nodes_file.hpp"
 #include "overlay/core/outbox/outbox_log.hpp"
 #include "overlay/membership/directory.hpp"
@@ -114,10 +115,9 @@ StoreStatus Persistence::store_status() const {
   return status;
 }
 
-bool Persistence::lacks_room(TopicTag topic) const {
-  const TopicRecord* record = core_.directory().find(topic);
-  if (record && record->contract.durability == Durability::disk) return store_ && store_->lacks_room();
-  return core_.memory_lacks_room();
+// Rules change rarely, so the loop waits for the disk.
+Result<void> Persistence::store_rules(std::string_view content) {
+  return parts_.access_path.empty() ? Result<void>{} : replace_file(parts_.access_path, content);
 }
 
 }  // namespace boato

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// Connects the core to the peer's store and catalog, each of which is optional. Loop thread only.
+// The engine's store port. It connects the core to the peer's store and catalog, each of which is optional.
+// Loop thread only.
 #pragma once
 
 #include "node/host/inspect/healing_watch.hpp"
@@ -13,7 +14,7 @@ namespace boato {
 // The store decides some flags of the peer, so it opens before the core exists. Null: the peer needs none.
 Result<std::unique_ptr<HostStore>> open_own_store(const HostParts& parts, OwnDescription& own);
 
-class Persistence {
+class Persistence final : public StorePort {
  public:
   using PendingRead = std::shared_ptr<std::optional<HostStore::Read>>;
 
@@ -22,22 +23,23 @@ class Persistence {
 
   // Passes the stored state to the core. True: the catalog names former neighbours.
   Result<bool> load(Time now, uv_loop_t& loop);
-  // True: the core was told that more of its state is on disk.
-  bool store_state(Time now);
+  void persist(Persist&& batch) override { store_->persist(std::move(batch)); }
+  void read(const ReadWish& wish) override { store_->read(wish); }
+  bool store_state(Time now) override;
+  Result<void> store_rules(std::string_view content) override;
   void tick(Time now);
   void heal(Time now);
 
   [[nodiscard]] HostStore* store() const { return store_.get(); }
   [[nodiscard]] const HealingWatch& healing() const { return healing_; }
   [[nodiscard]] StoreStatus store_status() const;
-  [[nodiscard]] bool lacks_room(TopicTag topic) const;
+  [[nodiscard]] bool lacks_room() const override { return store_ && store_->lacks_room(); }
   // The store fills the result later. Null: no event follows.
   [[nodiscard]] PendingRead read_outbox(TopicTag topic, const EventId& after);
-  // Whether the data folder has the core's state of this revision, or cannot be written.
-  [[nodiscard]] bool has_tried_to_store(std::uint64_t revision) const {
+  [[nodiscard]] bool has_tried_to_store(std::uint64_t revision) const override {
     return !catalog_ || catalog_->has_tried(revision);
   }
-  [[nodiscard]] std::optional<Error> catalog_failure() const {
+  [[nodiscard]] std::optional<Error> catalog_failure() const override {
     return catalog_ ? catalog_->failure() : std::nullopt;
   }
 

@@ -4,8 +4,8 @@
 
 #include <boato/types.hpp>
 
-#include "node/loop/async.hpp"
 #include "node/loop/inbox.hpp"
+#include "node/util/async.hpp"
 
 #include <uv.h>
 

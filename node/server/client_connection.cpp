@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/client_connection.hpp"
 
+#include "node/engine/publish/lone_events.hpp"
 #include "node/format/item_json.hpp"
 #include "node/host/api/control_frames.hpp"
-#include "node/host/publish/lone_events.hpp"
 
 #include <sys/socket.h>
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/host/base/drop_table.hpp"
+#include "node/engine/base/drop_table.hpp"
 #include "tests/host/lab.hpp"
 
 #include <algorithm>

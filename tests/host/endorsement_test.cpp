@@ -3,9 +3,9 @@
 #include <boato/admin.hpp>
 #include <boato/key_value.hpp>
 
+#include "node/engine/delivery/compacted_part.hpp"
+#include "node/engine/delivery/endorsements.hpp"
 #include "node/host/api/history_scan.hpp"
-#include "node/host/delivery/compacted_part.hpp"
-#include "node/host/delivery/endorsements.hpp"
 #include "overlay/membership/checkpoint_seal.hpp"
 #include "overlay/membership/directory.hpp"
 #include "tests/host/lab.hpp"
@@ -46,7 +46,9 @@ class EndorsedCheckpoints : public testing::Test {
   }
 
   static void publish_hidden(Peer& peer, Bytes payload, const PublishOptions& options) {
-    ASSERT_TRUE(TopicAccess::publish(opened(peer, "map"), payload, options, target_nobody())->wait(patience));
+    ASSERT_TRUE(
+        TopicAccess::publish_to(opened(peer, "map"), payload, options, target_nobody(), publish_waits())
+            ->wait(patience));
   }
 
   // Creates the topic with one event, and returns a part in which that event has another value.

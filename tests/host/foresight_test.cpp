@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Optimistic subscriptions: whatever is shown too early, what is left after all roll-backs is the order.
-#include "node/host/delivery/feed.hpp"
+#include "node/engine/delivery/feed.hpp"
+#include "node/host/base/clock.hpp"
 #include "overlay/base/rng.hpp"
 #include "overlay/link/toy_crypto.hpp"
 #include "tests/host/lab.hpp"
@@ -128,14 +129,14 @@ class Schedule {
     home_->collect();
   }
   static void poll(SubscriptionState& state, Reader& reader) {
-    const auto items = state.poll(Duration{0}, 1000);
+    const auto items = state.take_items(1000);
     ASSERT_TRUE(items.has_value());
     for (const Item& item : *items) reader.take(item);
   }
 
   Rng rng_;
   std::size_t queue_bytes_;
-  std::shared_ptr<BatchHome> home_ = std::make_shared<BatchHome>();
+  std::shared_ptr<BatchHome> home_ = std::make_shared<BatchHome>(std::make_shared<SystemClock>());
   const std::shared_ptr<const std::string> topic_ = std::make_shared<const std::string>("t");
   const NetworkId network_{};
   const TopicId id_{};

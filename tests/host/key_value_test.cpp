@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/key_value.hpp>
 
-#include "node/host/keys/key_votes.hpp"
+#include "node/engine/keys/key_votes.hpp"
 #include "overlay/sequencer/order_log.hpp"
 #include "tests/host/lab.hpp"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/base/loop_lender.hpp"
 
-#include "node/host/publish/lone_events.hpp"
+#include "node/engine/publish/lone_events.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // In which order a subscription reads a topic, and what a publish comes after.
-#include "node/host/delivery/event_causes.hpp"
+#include "node/engine/delivery/event_causes.hpp"
 #include "tests/host/lab.hpp"
 
 namespace boato {

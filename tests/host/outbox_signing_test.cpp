@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Publishing threads that sign batches when the loop is behind.
-#include "node/host/publish/outbox.hpp"
+#include "node/engine/publish/outbox.hpp"
 #include "overlay/link/sodium.hpp"
+#include "tests/host/ports.hpp"
 
 #include <gtest/gtest.h>
 
@@ -52,8 +53,8 @@ struct SigningLab {
   Self self;
   const TopicId topic{};
   SlabPool slabs;
-  Inbox inbox;
-  std::shared_ptr<OutboxHub> hub = std::make_shared<OutboxHub>(inbox, 1000);
+  IdleWaker waker;
+  std::shared_ptr<OutboxHub> hub = std::make_shared<OutboxHub>(waker, 1000);
   std::shared_ptr<Outbox> outbox = std::make_shared<Outbox>(hub, TopicTag{1}, Outbox::Signer{&self, topic});
 };
 

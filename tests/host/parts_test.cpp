@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The parts of a host that need no loop: admission, numbers of receipts, outboxes, keys on disk.
+#include "node/engine/publish/outbox.hpp"
+#include "node/engine/publish/receipts.hpp"
 #include "node/host/base/addresses.hpp"
 #include "node/host/config/admission.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/config/settings.hpp"
-#include "node/host/publish/outbox.hpp"
-#include "node/host/publish/receipts.hpp"
 #include "overlay/base/bytes.hpp"
 #include "tests/host/lab.hpp"
+#include "tests/host/ports.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -133,8 +134,8 @@ TEST(SeqSets, JoinWhatTouches) {
 
 struct OutboxLab {
   SlabPool slabs;
-  Inbox inbox;
-  std::shared_ptr<OutboxHub> hub = std::make_shared<OutboxHub>(inbox, 1000);
+  IdleWaker waker;
+  std::shared_ptr<OutboxHub> hub = std::make_shared<OutboxHub>(waker, 1000);
   std::shared_ptr<Outbox> outbox = std::make_shared<Outbox>(hub, TopicTag{1});
   ~OutboxLab() {
     outbox->drop(slabs);

@@ -275,8 +275,8 @@ TEST(Publish, PreviewedEventsComeOnceAndAreLastValues) {
   auto last = b.subscribe("t", {.from = Start::last()}, late.handler());
   EXPECT_THAT(texts(late.events(1)), ElementsAre(sent.back()));
   EXPECT_EQ(texts(heard.events(sent.size())), sent);
-  PeerCommon& receiver = *PeerAccess::impl(b).common;
-  const auto batches = receiver.inbox.call([&] { return receiver.host->core().cache().newest().raw(); });
+  HostCommon& receiver = *PeerAccess::impl(b).common;
+  const auto batches = receiver.inbox.call([&] { return receiver.engine->core().cache().newest().raw(); });
   EXPECT_GT(*batches, sent.size()) << "both previews and signed batches have arrived";
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/host/publish/verdict_book.hpp"
+#include "node/engine/publish/verdict_book.hpp"
 #include "tests/host/lab.hpp"
 
 #include <poll.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/host/publish/receipts.hpp"
+#include "node/engine/publish/receipts.hpp"
 
 #include <gtest/gtest.h>
 
@@ -9,9 +9,7 @@ namespace {
 class Receipts : public ::testing::Test {
  protected:
   void held_by_all(std::uint64_t seq) { book.on_taken({TopicTag{1}, Seq{seq}, Seq{seq}, 3, 3}); }
-  Result<Receipt> receipt(std::uint64_t seq, std::uint32_t level) {
-    return book.wait(Seq{seq}, level, Duration{0});
-  }
+  Result<Receipt> receipt(std::uint64_t seq, std::uint32_t level) { return book.receipt(Seq{seq}, level); }
 
   ReceiptBook book{PeerId{}, Incarnation{1}, [](const std::function<void()>& task) { task(); }};
 };

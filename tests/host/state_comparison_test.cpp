@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/host/api/state_comparison.hpp"
+#include "node/engine/api/state_comparison.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

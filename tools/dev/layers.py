@@ -45,15 +45,16 @@ ROOMS = {
     "overlay/core": CORE[:-4],
     "overlay/peer_core": CORE[:-3],
     "node/store": ["overlay/link", "overlay/order", "node/util"],
-    "node/host": ["include", "node/loop", "node/store", "node/util"] + CORE,
+    "node/engine": ["include", "node/util"] + CORE,
+    "node/host": ["include", "node/engine", "node/loop", "node/store", "node/util"] + CORE,
     "node/util": ["include", "overlay/parse"],
-    "node/loop": ["include"],
+    "node/loop": ["include", "node/util"],
     "node/gateway": ["node/loop", "node/util", "overlay/interest"],
     "node/c": ["node", "node/util"],
-    "node": ["node/util", "node/loop", "node/gateway", "node/host", "node/store", "include", "overlay/parse"],
+    "node": ["node/util", "node/loop", "node/gateway", "node/engine", "node/host", "node/store", "include", "overlay/parse"],
     "tools/topo": ["node/util"],
     "tools/order": CORE,
-    "tools/sim": ["tools/topo"] + CORE,
+    "tools/sim": ["node/engine", "tools/topo"] + CORE,
     "tools": ["include", "node", "node/host", "node/store", "tools/order", "tools/sim", "tools/topo"] + CORE,
     "tests": ["include", "node", "node/gateway", "node/host", "node/store", "tools", "tools/order", "tools/sim", "tools/topo"] + CORE,
 }
@@ -63,13 +64,14 @@ FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "start", "receive", "publish", "leaves", "."],
     "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "ended", "delivery", "topics", "consensus",
                      "directory", "leaves", "outbox", "fleet", "links", "inspect", "dispatch", "."],
-    "node/host": ["base", "delivery", "publish", "config", "access", "net", "storage", "topics", "queues", "requests", "keys", "inspect", ".", "api", "backup"],
+    "node/engine": ["base", "delivery", "publish", "access", "topics", "queues", "requests", "keys", ".", "api"],
+    "node/host": ["base", "config", "net", "storage", "inspect", ".", "api", "backup"],
     "node": ["format", "config", "health", "server", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "names", "identity", "campaign", "mutation", "."],
 }
 
 # In these folders a header and its source count as one file, so classes that call each other form a loop.
-ONE_WAY = ("overlay/core/", "overlay/multicast/", "node/host/topics/")
+ONE_WAY = ("overlay/core/", "overlay/multicast/", "node/engine/topics/")
 ONE_WAY += ("tools/sim/cluster/", "tools/sim/checkers/", "tools/sim/monitors/", "tools/sim/world/")
 
 # Not in overlay/: what is not a function of bytes, time and randomness that were passed in, and what hides cost or order.
@@ -85,7 +87,17 @@ BANNED = [
     (r"\bshared_ptr\b", "shared_ptr: ownership is a tree, others hold ids"),
     (r"\bvirtual\b", "virtual: roles are variants, sinks are templates"),
 ]
-# Third-party headers and who may include them; everywhere else in include/ and overlay/ only std is allowed.
+# Not in node/engine: it starts no thread, waits for nothing, and has the world only through its ports.
+BANNED_IN_ENGINE = [
+    (r"\b\w+_clock::now\b|\b(time|clock_gettime|gettimeofday)\s*\(\s*(nullptr|NULL|CLOCK)", "a clock: use ClockPort"),
+    (r"\brandom_device\b|\brandombytes\w*|(?<![\w.>])s?rand\s*\(", "randomness from the system: use the engine's Rng"),
+    (r"\bstd::(jthread|async|future|promise)\b|\bstd::thread\b(?!::id)", "threads live in node/host"),
+    (r"\bsleep_for\b|\bthis_thread::(?!get_id)|(\.|->)wait(_for|_until)?\s*\(", "a wait: blocking forms live in node/host"),
+    (r"#\s*include\s*<(filesystem|fstream|iostream)>", "files live behind StorePort"),
+]
+# This class is a lock, so it waits for the thread that holds it.
+ENGINE_LOCK = "node/engine/base/thread_claim.hpp"
+# Third-party headers and who may include them; everywhere else in include/, overlay/ and node/engine only std is allowed.
 ALLOWED_HEADERS = {
     "sodium.h": re.compile(r"overlay/(link/(sodium|identity|openssl)|base/text|parse/hex)\.cpp$"),
     "arpa/inet.h": re.compile(r"overlay/base/text\.cpp$"),
@@ -122,7 +134,7 @@ def room_of(path):
     if parts[0] in ("include", "tests"):
         return parts[0]
     if parts[0] == "node":
-        return "/".join(parts[:2]) if parts[1] in ("host", "store", "util", "loop", "gateway", "c") else "node"
+        return "/".join(parts[:2]) if parts[1] in ("engine", "host", "store", "util", "loop", "gateway", "c") else "node"
     if parts[0] == "tools":
         return "/".join(parts[:2]) if parts[1] in ("sim", "topo") else "tools"
     return "/".join(parts[:2])
@@ -195,7 +207,7 @@ def main():
                 elif not STD_HEADER.match(name) and room != "tests" and room != "tools":
                     if not POSIX.match(name):
                         outside.setdefault(room, set()).add(name)
-                    if room == "include" or room.startswith("overlay/"):
+                    if room in ("include", "node/engine") or room.startswith("overlay/"):
                         rule = next((r for h, r in ALLOWED_HEADERS.items() if name.startswith(h)), None)
                         if rule is None or not rule.search(path):
                             errors.append(f"{path}:{line}: <{name}> does not belong here")
@@ -209,8 +221,8 @@ def main():
             arrows.setdefault(room, set()).add(other)
             if other not in may:
                 errors.append(f"{path}:{line}: {room} may not include {other} ({name})")
-        if room.startswith("overlay/"):
-            for pattern, why in BANNED:
+        if room.startswith("overlay/") or (room == "node/engine" and path != ENGINE_LOCK):
+            for pattern, why in BANNED_IN_ENGINE if room == "node/engine" else BANNED:
                 for match in re.finditer(pattern, code):
                     line = code.count("\n", 0, match.start()) + 1
                     errors.append(f"{path}:{line}: {match.group(0).strip()}: {why}")

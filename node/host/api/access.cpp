@@ -46,8 +46,8 @@ Result<void> merge_rule(Host& host, Bytes statement) {
     case Merge::forged:
       return Error{Errc::not_allowed, "the rule is damaged, or was signed for another network"};
   }
-  host.access().update(host.now());
-  if (const std::optional<Error>& failure = host.access().failure())
+  host.engine().access().update(host.now());
+  if (const std::optional<Error>& failure = host.engine().access().failure())
     return Error{Errc::timeout,
                  "the rule is in force, but a restart of this peer may undo it: " + failure->detail};
   return {};

@@ -3,12 +3,12 @@
 
 #include <boato/admin.hpp>
 
+#include "node/engine/api/topic_calls.hpp"
+#include "node/engine/base/placement.hpp"
+#include "node/engine/topics/topic_errors.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
-#include "node/host/api/topic_calls.hpp"
-#include "node/host/config/placement.hpp"
-#include "node/host/topics/topic_errors.hpp"
 #include "node/util/units.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/directory.hpp"
@@ -231,7 +231,7 @@ bool awaits_seed(const Peer& peer) {
 
 void set_debug_log(Peer& peer, bool enabled) {
   const PeerImpl& impl = PeerAccess::impl(peer);
-  impl.common->inbox.call([&] { impl.host->log().set_debug(enabled); });
+  impl.common->inbox.call([&] { impl.host->engine().log().set_debug(enabled); });
 }
 
 Result<std::vector<HandedOver>> hand_over(Peer& peer, Duration within) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/catalog_wait.hpp"
 
-#include "node/host/api/calls.hpp"
+#include "node/engine/api/calls.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/directory.hpp"
@@ -18,29 +18,29 @@ Error catalog_incomplete() {
   return {Errc::timeout, "this peer has not learned all topics of its overlay in time"};
 }
 
-Result<void> compare_with_neighbour(Host& host, Time since) {
+Result<void> compare_with_neighbour(Engine& engine, Time since) {
   constexpr std::size_t asked_max = 3;
   std::vector<PeerId> others;
-  for (const LinkInfo& link : host.core().links().all())
+  for (const LinkInfo& link : engine.core().links().all())
     if ((link.flags & wire::flag_guest) == 0 && others.size() < asked_max) others.push_back(link.peer);
   for (const PeerId& other : others)
-    if (host.core().has_catalog_of(host.now(), other, since)) return {};
-  const bool is_alone = others.empty() && (host.core().self().flags & wire::flag_guest) == 0;
+    if (engine.core().has_catalog_of(engine.now(), other, since)) return {};
+  const bool is_alone = others.empty() && (engine.core().self().flags & wire::flag_guest) == 0;
   return is_alone ? Result<void>{} : catalog_incomplete();
 }
 
-Result<void> compare_with_storage_nodes(Host& host, Time since) {
-  PeerCore& core = host.core();
+Result<void> compare_with_storage_nodes(Engine& engine, Time since) {
+  PeerCore& core = engine.core();
   if (!core.knows_nodes() || !core.joined()) return catalog_incomplete();
   std::vector<PeerId> nodes, absent;
   for (const auto& [id, node] : core.nodes().all())
     if (node.is_storage_node() && (id == core.self().id || !core.access().denied(id))) nodes.push_back(id);
-  if (nodes.empty()) return compare_with_neighbour(host, since);
+  if (nodes.empty()) return compare_with_neighbour(engine, since);
   std::size_t compared = 0;
   for (const PeerId& id : nodes) {
-    if (id == core.self().id || core.has_catalog_of(host.now(), id, since))
+    if (id == core.self().id || core.has_catalog_of(engine.now(), id, since))
       ++compared;
-    else if (!core.links().find(id) && !core.probe_node(host.now(), id))
+    else if (!core.links().find(id) && !core.probe_node(engine.now(), id))
       absent.push_back(id);
   }
   // A node that has just joined knows nothing itself, so half is enough only if all others are down.
@@ -52,25 +52,25 @@ Result<void> compare_with_storage_nodes(Host& host, Time since) {
 }
 
 ApiCall<void> catalog_call(PeerCommon& peer, bool needs_storage_nodes) {
-  Host& host = *peer.host;
+  Engine& engine = *peer.engine;
   if (peer.is_leaf && needs_storage_nodes)
     co_return Error{Errc::not_allowed, "a leaf knows only its own topics: run this at another node"};
   if (peer.is_leaf) co_return {};
-  const Directory& directory = host.core().directory();
-  if (!needs_storage_nodes && (host.core().self().flags & wire::flag_guest) == 0 &&
+  const Directory& directory = engine.core().directory();
+  if (!needs_storage_nodes && (engine.core().self().flags & wire::flag_guest) == 0 &&
       !directory.is_catching_up())
     co_return {};
-  const Time since = host.now();
+  const Time since = engine.now();
   Time grown_at = since;
   for (std::size_t records = 0;; records = std::max(records, directory.size())) {
     const auto compared =
-        (needs_storage_nodes ? compare_with_storage_nodes : compare_with_neighbour)(host, since);
-    if (compared || host.now() - grown_at >
+        (needs_storage_nodes ? compare_with_storage_nodes : compare_with_neighbour)(engine, since);
+    if (compared || engine.now() - grown_at >
                         (compared.error().code == Errc::no_quorum ? catalog_dial_within : catalog_stall_max))
       co_return compared;
-    const Time again = host.now() + std::chrono::milliseconds{5};
-    co_await host.calls().sleep_until(again);
-    if (directory.size() > records) grown_at = host.now();
+    const Time again = engine.now() + std::chrono::milliseconds{5};
+    co_await engine.calls().sleep_until(again);
+    if (directory.size() > records) grown_at = engine.now();
   }
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/control_frames.hpp"
 
-#include "node/host/delivery/shared_batch.hpp"
+#include "node/engine/delivery/shared_batch.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/check.hpp"
 #include "overlay/wire/cursor.hpp"

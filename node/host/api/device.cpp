@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/device.hpp>
 
+#include "node/engine/api/topic_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/topic_calls.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/contract.hpp"
 
@@ -18,16 +18,15 @@ Result<OutboxView> find_outbox(const PeerCore& core, const std::string& topic) {
   return found;
 }
 
-ApiCall<std::vector<Event>> read_outbox_call(PeerCommon& peer, std::string topic, EventId after) {
-  Host& host = *peer.host;
+ApiCall<std::vector<Event>> read_outbox_call(PeerCommon& peer, Host& host, std::string topic, EventId after) {
   const auto view = find_outbox(host.core(), topic);
   if (!view && after == EventId{}) co_return view.error();
   std::vector<Event> events;
   const auto read = view ? host.persistence().read_outbox(view->tag, after) : nullptr;
   if (!read) co_return std::move(events);
-  peer.inbox.wake();
-  co_await host.calls().until([&] { return read->has_value(); },
-                              deadline_after(peer, std::chrono::minutes{1}));
+  peer.waker->wake();
+  co_await host.engine().calls().until([&] { return read->has_value(); },
+                                       deadline_after(peer, std::chrono::minutes{1}));
   if (!*read || (*read)->answer.failed || !(*read)->answer.damaged.empty())
     co_return Error{Errc::internal, "the outbox of " + topic + " cannot be read: run 'boato doctor'"};
   const auto name = std::make_shared<const std::string>(topic);
@@ -48,7 +47,7 @@ ApiCall<std::vector<Event>> read_outbox_call(PeerCommon& peer, std::string topic
 }
 
 ApiCall<std::uint64_t> discard_outbox_call(PeerCommon& peer, std::string topic) {
-  PeerCore& core = peer.host->core();
+  PeerCore& core = peer.engine->core();
   const auto view = find_outbox(core, topic);
   if (!view) co_return view.error();
   if (const TopicRecord* record = core.directory().find(view->tag);
@@ -71,7 +70,8 @@ bool is_offline(const Peer& peer) { return PeerAccess::impl(peer).common->is_off
 
 Result<std::vector<Event>> read_outbox(Peer& peer, std::string_view topic, const EventId& after) {
   PeerCommon& common = *PeerAccess::impl(peer).common;
-  return await_call(common, read_outbox_call(common, std::string{topic}, after));
+  return await_call(common,
+                    read_outbox_call(common, *PeerAccess::impl(peer).host, std::string{topic}, after));
 }
 
 Result<std::uint64_t> discard_outbox(Peer& peer, std::string_view topic) {

@@ -2,27 +2,21 @@
 #include "node/host/api/history_scan.hpp"
 
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/delivery/shared_batch.hpp"
 
 namespace boato {
 namespace {
 
 Result<void> read_purged(Peer& peer, Subscription& subscription, std::uint64_t& purged) {
   const PeerImpl& impl = PeerAccess::impl(peer);
-  const auto found = impl.common->inbox.call(
-      [&] { return impl.host->topics().subscriptions().purged_in(SubscriptionAccess::state(subscription)); });
+  const auto found = impl.common->inbox.call([&] {
+    return impl.host->engine().topics().subscriptions().purged_in(SubscriptionAccess::state(subscription));
+  });
   if (!found) return Error{Errc::closed, "the peer is closed"};
   purged = *found;
   return {};
 }
 
 }  // namespace
-
-Result<void> error_of_scan(const Status& status) {
-  if (status.kind == Status::Kind::topic_refused) return Error{Errc::not_allowed, status.detail};
-  if (status.kind == Status::Kind::no_quorum) return Error{Errc::no_quorum, status.detail};
-  return {};
-}
 
 Result<void> scan_history(Peer& peer, std::string_view topic, const HistoryScan& scan,
                           const std::function<Result<void>(const Item&)>& on_item) {
@@ -50,11 +44,6 @@ std::uint64_t count_unreadable(const Item& item) {
   const auto* gap = std::get_if<Gap>(&item);
   if (!gap || !is_loss(*gap) || gap->reason == Gap::Reason::expired) return 0;
   return gap->between ? 1 : gap->last - gap->first + 1;
-}
-
-Bytes bytes_of(const Event& event) {
-  const std::byte* start = EventAccess::batch(event)->events[EventAccess::index(event)];
-  return {start, event.payload().data() + event.payload().size()};
 }
 
 }  // namespace boato

@@ -4,6 +4,8 @@
 
 #include <boato/peer.hpp>
 
+#include "node/engine/api/history_items.hpp"
+
 #include <chrono>
 #include <functional>
 
@@ -20,15 +22,7 @@ struct HistoryScan {
 // `on_item` gets the events and the gaps. Errors: no_quorum, not_allowed, timeout, and those of `on_item`.
 [[nodiscard]] Result<void> scan_history(Peer& peer, std::string_view topic, const HistoryScan& scan,
                                         const std::function<Result<void>(const Item&)>& on_item);
-// The error, if this status ends a reader that needs a quorum.
-[[nodiscard]] Result<void> error_of_scan(const Status& status);
-// In a compacted topic: the reader lacks events that it needs.
-[[nodiscard]] inline bool is_loss(const Gap& gap) {
-  return gap.reason != Gap::Reason::not_for_you && gap.reason != Gap::Reason::repeated;
-}
 // The events of a gap that should still exist. A gap of unknown size counts as one.
 [[nodiscard]] std::uint64_t count_unreadable(const Item& item);
-// The event in the format of a batch.
-[[nodiscard]] Bytes bytes_of(const Event& event);
 
 }  // namespace boato

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/log_admin.hpp>
 
+#include "node/engine/api/topic_calls.hpp"
+#include "node/engine/delivery/shared_batch.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/topic_calls.hpp"
-#include "node/host/delivery/shared_batch.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/amendments.hpp"
 #include "overlay/membership/directory.hpp"
@@ -20,23 +20,23 @@ Result<void> check_cleanup_allowed(PeerCommon& peer, const Topic& log) {
 
 // The handle names the topic by its ID, so a topic that was created again meanwhile stays as it is.
 ApiCall<void> update_log_call(PeerCommon& peer, Topic log, Contract contract) {
-  PeerCore& core = peer.host->core();
+  PeerCore& core = peer.engine->core();
   const TopicRecord* record = core.directory().find(TopicAccess::handle(log)->tag);
   if (!record) co_return Error{Errc::no_such, log.name() + " was removed"};
   contract.place = placement_of(*record);
-  if (const auto updated = core.update_topic(peer.host->now(), log.name(), contract); !updated)
+  if (const auto updated = core.update_topic(peer.engine->now(), log.name(), contract); !updated)
     co_return Error{updated.error(), "the note of " + log.name() + " has no room for a compaction policy"};
   co_return co_await store_catalog(peer);
 }
 
 ApiCall<void> raise_start_call(PeerCommon& peer, Topic log, std::uint64_t generation, std::uint64_t first) {
-  peer.host->core().raise_log_start(peer.host->now(), TopicAccess::handle(log)->tag, generation, first);
+  peer.engine->core().raise_log_start(peer.engine->now(), TopicAccess::handle(log)->tag, generation, first);
   co_return co_await store_catalog(peer);
 }
 
 // Release 0.4.0 has added both the flag and the compaction policy.
 ApiCall<void> require_policy_support(PeerCommon& peer) {
-  for (const auto& [id, node] : peer.host->core().nodes().all())
+  for (const auto& [id, node] : peer.engine->core().nodes().all())
     if (node.is_storage_node() && (node.flags & wire::flag_denials) == 0)
       co_return Error{Errc::conflict,
                       "starting or stopping compaction needs release 0.4.0 on every storage node"};
@@ -44,7 +44,7 @@ ApiCall<void> require_policy_support(PeerCommon& peer) {
 }
 
 Result<TopicOrigin> known_topic_origin(PeerCommon& peer, const std::string& name) {
-  const TopicRecord* record = peer.host->core().directory().find(name);
+  const TopicRecord* record = peer.engine->core().directory().find(name);
   if (!record) return Errc::no_such;
   return TopicOrigin{record->life, ByteReader{view(record->genesis_hash)}.be<std::uint64_t>()};
 }
@@ -116,8 +116,9 @@ void report_log_groups(const Peer& peer, const std::vector<LogGroup>& groups) {
     for (const LogGroup::Position& position : group.positions)
       reports.back().positions.push_back({position.topic, position.partition, position.done});
   }
-  PeerCommon& common = *PeerAccess::impl(peer).common;
-  common.inbox.post([&common, all = std::move(reports)] { common.host->reporter().set_log_groups(all); });
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  impl.common->inbox.post(
+      [&host = *impl.host, all = std::move(reports)] { host.reporter().set_log_groups(all); });
 }
 
 }  // namespace boato

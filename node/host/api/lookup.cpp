@@ -1,27 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/lookup.hpp"
 
-#include "node/host/api/name_calls.hpp"
+#include "node/engine/api/name_calls.hpp"
+#include "node/engine/api/name_checks.hpp"
+#include "node/engine/api/topic_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/util/unicode.hpp"
-#include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
-#include "overlay/membership/domains.hpp"
 
 #include <string>
 
 namespace boato {
-namespace {
-
-bool matches_known_topic(const PeerCore& core, std::string_view pattern) {
-  if (!has_wildcard(pattern)) return core.directory().find(pattern) || core.domains().prefix_of(pattern);
-  bool matches = false;
-  core.directory().each([&](const TopicRecord& topic) { matches |= pattern_reaches(pattern, topic.name); });
-  return matches;
-}
-
-}  // namespace
 
 std::optional<TopicInfo> find_topic(const Peer& peer, std::string_view name) {
   const PeerImpl& impl = PeerAccess::impl(peer);
@@ -52,16 +41,6 @@ PartitionLayout find_partitions(const Peer& peer, const std::string& name, Durat
 void fetch_record_at_leaf(const Peer& peer, std::string_view name) {
   if (PeerCommon& common = *PeerAccess::impl(peer).common; common.is_leaf && is_topic_pattern(name))
     static_cast<void>(await_call(common, look_up_topic(common, std::string{name}, std::chrono::seconds{10})));
-}
-
-Result<void> check_no_lookalike(const PeerCore& core, std::string_view pattern) {
-  for (const std::string& other : {composed(pattern), decomposed(pattern)}) {
-    if (other == pattern || !matches_known_topic(core, other) || matches_known_topic(core, pattern)) continue;
-    const char* form = other == composed(pattern) ? "composed form (NFC)" : "decomposed form (NFD)";
-    return Error{Errc::bad_name, "'" + std::string{pattern} + "' would be another topic than the existing '" +
-                                     other + "', which is in Unicode's " + form + ": use that form"};
-  }
-  return {};
 }
 
 }  // namespace boato

@@ -11,14 +11,8 @@
 
 namespace boato {
 
-class PeerCore;
-
 // The entry of Peer::topics() that has this name, without the cost of the whole list.
 [[nodiscard]] std::optional<TopicInfo> find_topic(const Peer& peer, std::string_view name);
-
-// Refuses a name or pattern that matches no known topic while its composed (NFC) or decomposed (NFD) form
-// does. The two forms look the same, but would be different topics. Loop thread only. Errors: bad_name.
-[[nodiscard]] Result<void> check_no_lookalike(const PeerCore& core, std::string_view pattern);
 
 // Whether this peer knows a topic of this name, or a prefix topic above it.
 [[nodiscard]] bool is_known_name(const Peer& peer, std::string_view name);

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/nodes.hpp>
 
+#include "node/engine/api/topic_calls.hpp"
 #include "node/host/api/catalog_wait.hpp"
 #include "node/host/api/identities.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/topic_calls.hpp"
 #include "node/util/printable.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
@@ -66,8 +66,8 @@ bool node_fits(const NodeEntry& node, const std::string& name) {
 }
 
 // A replaced host often has the name of its predecessor, whose key may be in other hands.
-Identities identities_in_use(Host& host, const std::string& name, bool for_access) {
-  const PeerCore& core = host.core();
+Identities identities_in_use(Engine& engine, const std::string& name, bool for_access) {
+  const PeerCore& core = engine.core();
   Identities found;
   for (const auto& [id, node] : core.nodes().all()) {
     if (!node_fits(node, name)) continue;
@@ -75,21 +75,21 @@ Identities identities_in_use(Host& host, const std::string& name, bool for_acces
     const bool has_folder = (node.flags & wire::flag_storage) != 0 || !node.runs.empty();
     const bool may_return = state == NodeInfo::State::down || (for_access && !core.access().denied(id));
     if (state == NodeInfo::State::up || (has_folder && may_return) ||
-        core.access().valid_grant(host.now(), id))
+        core.access().valid_grant(engine.now(), id))
       found[id] = to_string(state);
   }
   return found;
 }
 
-Result<PeerId> node_named(Host& host, const std::string& name) {
-  Identities fitting = identities_in_use(host, name, false);
+Result<PeerId> node_named(Engine& engine, const std::string& name) {
+  Identities fitting = identities_in_use(engine, name, false);
   std::optional<PeerId> gone;
-  for (const auto& [id, node] : host.core().nodes().all()) {
+  for (const auto& [id, node] : engine.core().nodes().all()) {
     if (!node_fits(node, name)) continue;
     if (node.gone())
       gone = id;
     else
-      fitting[id] = to_string(state_of(host.core(), node));
+      fitting[id] = to_string(state_of(engine.core(), node));
   }
   if (fitting.size() > 1) return ambiguous_name(name, fitting);
   if (!fitting.empty()) return fitting.begin()->first;
@@ -99,33 +99,33 @@ Result<PeerId> node_named(Host& host, const std::string& name) {
 
 // Waits for the register and for this node's own record in it.
 Async<> await_register(PeerCommon& peer, Time deadline) {
-  const PeerCore& core = peer.host->core();
+  const PeerCore& core = peer.engine->core();
   const auto is_complete = [&] {
     const NodeEntry* own = core.nodes().find(core.self().id);
     return core.knows_nodes() &&
            (core.self().role == NodeRole::program || (own && own->incarnation >= core.self().incarnation));
   };
-  if (!is_complete()) co_await peer.host->calls().until(is_complete, deadline);
+  if (!is_complete()) co_await peer.engine->calls().until(is_complete, deadline);
 }
 
 // Returns when each of the nodes is linked or known to be down.
-Async<> probe_nodes(Host& host, std::vector<PeerId> nodes, Time deadline) {
-  while (host.now() < deadline) {
-    std::erase_if(nodes, [&](const PeerId& id) { return !host.core().probe_node(host.now(), id); });
+Async<> probe_nodes(Engine& engine, std::vector<PeerId> nodes, Time deadline) {
+  while (engine.now() < deadline) {
+    std::erase_if(nodes, [&](const PeerId& id) { return !engine.core().probe_node(engine.now(), id); });
     if (nodes.empty()) break;
-    const Time again = std::min(deadline, host.now() + node_poll_every);
-    co_await host.calls().sleep_until(again);
+    const Time again = std::min(deadline, engine.now() + node_poll_every);
+    co_await engine.calls().sleep_until(again);
   }
 }
 
 ApiCall<std::vector<NodeInfo>> list_nodes_call(PeerCommon& peer, Duration within) {
-  const PeerCore& core = peer.host->core();
+  const PeerCore& core = peer.engine->core();
   const Time deadline = deadline_after(peer, within);
   co_await await_register(peer, deadline);
   std::vector<PeerId> up;
   for (const auto& [id, node] : core.nodes().all())
     if (node.up()) up.push_back(id);
-  if (up.size() <= probed_nodes_max) co_await probe_nodes(*peer.host, up, deadline);
+  if (up.size() <= probed_nodes_max) co_await probe_nodes(*peer.engine, up, deadline);
   std::vector<NodeInfo> nodes;
   for (const auto& [id, node] : core.nodes().all()) nodes.push_back(describe_node(core, node));
   std::ranges::sort(nodes, {}, [](const NodeInfo& node) { return std::tie(node.name, node.state, node.id); });
@@ -133,18 +133,18 @@ ApiCall<std::vector<NodeInfo>> list_nodes_call(PeerCommon& peer, Duration within
 }
 
 ApiCall<NodeInfo> forget_node_call(PeerCommon& peer, std::string name) {
-  Host& host = *peer.host;
+  Engine& engine = *peer.engine;
   if (const auto allowed = peer.rights.check(Right::administer, "#"); !allowed) co_return allowed.error();
   const Time deadline = deadline_after(peer, forget_probe_within);
   co_await await_register(peer, deadline);
-  const auto id = node_named(host, name);
+  const auto id = node_named(engine, name);
   if (!id) co_return id.error();
   const std::vector<PeerId> one{*id};
-  co_await probe_nodes(host, one, deadline);
-  const NodeEntry* node = host.core().nodes().find(*id);
-  NodeInfo info = node ? describe_node(host.core(), *node) : NodeInfo{};
-  if (!host.core().forget_node(host.now(), *id))
-    co_return Error{Errc::conflict, name + " is up: run 'boato leave' on its host, or stop it first"};
+  co_await probe_nodes(engine, one, deadline);
+  const NodeEntry* node = engine.core().nodes().find(*id);
+  NodeInfo info = node ? describe_node(engine.core(), *node) : NodeInfo{};
+  if (!engine.core().forget_node(engine.now(), *id))
+    co_return Error{Errc::conflict, name + " is up: run 'boato leave' on its engine, or stop it first"};
   info.state = NodeInfo::State::left;
   const auto stored = co_await store_catalog(peer);
   if (!stored) co_return stored.error();
@@ -152,27 +152,28 @@ ApiCall<NodeInfo> forget_node_call(PeerCommon& peer, std::string name) {
 }
 
 ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string name, Duration within) {
-  Host& host = *peer.host;
+  Engine& engine = *peer.engine;
   const Time deadline = deadline_after(peer, within);
   co_await await_register(peer, deadline);
   if (peer.is_leaf)
     co_return Error{Errc::not_allowed, "a leaf knows only its own topics: run this at another node"};
   // Topics that this peer has not heard of yet would look safe.
-  const bool is_settled = co_await host.calls().until([&] { return host.core().settled(); }, deadline);
+  const bool is_settled = co_await engine.calls().until([&] { return engine.core().settled(); }, deadline);
   if (!is_settled) co_return Error{Errc::timeout, "this peer has not learned the overlay's topics yet"};
-  const auto id = node_named(host, name);
+  const auto id = node_named(engine, name);
   if (!id) co_return id.error();
-  const Time since = host.now();
-  std::vector<StopRisk> risks = host.core().check_stop(since, *id, since);
-  while (host.now() < deadline && std::ranges::any_of(risks, &StopRisk::may_end)) {
-    const Time again = std::min(deadline, host.now() + node_poll_every);
-    co_await host.calls().sleep_until(again);
-    risks = host.core().check_stop(host.now(), *id, since);
+  const Time since = engine.now();
+  std::vector<StopRisk> risks = engine.core().check_stop(since, *id, since);
+  while (engine.now() < deadline && std::ranges::any_of(risks, &StopRisk::may_end)) {
+    const Time again = std::min(deadline, engine.now() + node_poll_every);
+    co_await engine.calls().sleep_until(again);
+    risks = engine.core().check_stop(engine.now(), *id, since);
   }
   std::vector<TopicAtRisk> topics;
   for (const StopRisk& risk : risks) {
     TopicAtRisk& topic = topics.emplace_back(TopicAtRisk{risk.topic, risk.ready, risk.needed, {}});
-    for (const PeerId& replica : risk.missing) topic.missing.push_back(host.core().nodes().name_of(replica));
+    for (const PeerId& replica : risk.missing)
+      topic.missing.push_back(engine.core().nodes().name_of(replica));
   }
   std::ranges::sort(topics, {}, &TopicAtRisk::topic);
   co_return topics;
@@ -182,7 +183,7 @@ ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string 
 
 Identities nodes_fitting(const Peer& peer, const std::string& name, bool for_access) {
   const PeerImpl& impl = PeerAccess::impl(peer);
-  return impl.common->inbox.call([&] { return identities_in_use(*impl.host, name, for_access); })
+  return impl.common->inbox.call([&] { return identities_in_use(impl.host->engine(), name, for_access); })
       .value_or(Identities{});
 }
 

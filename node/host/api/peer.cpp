@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/peer.hpp>
 
-#include "node/host/api/compactor.hpp"
-#include "node/host/api/name_calls.hpp"
+#include "node/engine/api/name_calls.hpp"
+#include "node/engine/base/placement.hpp"
+#include "node/engine/queues/descriptions.hpp"
+#include "node/engine/topics/topic_errors.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/read_share.hpp"
 #include "node/host/api/system_topics.hpp"
@@ -10,10 +12,7 @@
 #include "node/host/base/clock.hpp"
 #include "node/host/base/process.hpp"
 #include "node/host/config/invited_peer.hpp"
-#include "node/host/config/placement.hpp"
-#include "node/host/queues/descriptions.hpp"
 #include "node/host/storage/device_store.hpp"
-#include "node/host/topics/topic_errors.hpp"
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/link/sodium.hpp"
@@ -28,14 +27,12 @@ namespace boato {
 
 namespace {
 
-ApiCall<std::vector<TopicInfo>> list_topics_call(PeerCommon& peer) {
-  co_return peer.host->inspector().topics();
-}
+ApiCall<std::vector<TopicInfo>> list_topics_call(Host& host) { co_return host.inspector().topics(); }
 
-ApiCall<std::vector<TopicInfo>> describe_call(PeerCommon& peer, std::vector<std::string> names) {
+ApiCall<std::vector<TopicInfo>> describe_call(Host& host, std::vector<std::string> names) {
   std::vector<TopicInfo> known;
   for (const std::string& name : names)
-    if (auto info = peer.host->inspector().topic(name)) known.push_back(std::move(*info));
+    if (auto info = host.inspector().topic(name)) known.push_back(std::move(*info));
   co_return std::move(known);
 }
 
@@ -90,7 +87,7 @@ Peer& Peer::operator=(Peer&& other) noexcept {
 
 Peer::~Peer() {
   if (!impl_) return;
-  BOATO_CHECK(!impl_->common->delivery->in_own_handler());  // it would wait for itself
+  BOATO_CHECK(!impl_->common->delivery_thread->in_own_handler());  // it would wait for itself
   impl_->host->close(std::chrono::seconds{2});
 }
 
@@ -139,20 +136,9 @@ Result<Peer> Peer::start(Options options) {
     if (const auto same = impl->folder.confirm_identity(parts.secrets->identity.id); !same)
       return same.error();
 
-  auto common = std::make_shared<PeerCommon>();
-  common->id = parts.secrets->identity.id;
-  common->incarnation = incarnation;
-  common->name = options.name.empty() ? to_text(common->id).substr(0, 8) : options.name;
-  common->payload_max = parts.settings.core.payload_max;
-  common->home->set_payload_max(common->payload_max);
-  common->cache_bytes_max = parts.settings.core.cache.bytes_max;
-  common->subscriptions_max = parts.settings.subscriptions_max;
-  common->outboxes = std::make_shared<OutboxHub>(common->inbox, parts.settings.outbox_bytes_max);
-  const AccessConfig& access = parts.settings.core.access;
-  if (access.publisher_events_per_s < AccessConfig{}.publisher_events_per_s ||
-      access.publisher_bytes_per_s < AccessConfig{}.publisher_bytes_per_s)
-    common->pace = std::make_unique<PublishPace>(access.publisher_events_per_s, access.publisher_bytes_per_s);
-  common->delivery = std::make_shared<DeliveryThread>(options.deliver_on);
+  auto common = std::make_shared<HostCommon>(std::make_shared<HostWaker>(),
+                                             std::make_shared<DeliveryThread>(options.deliver_on));
+  common->name = options.name.empty() ? to_text(parts.secrets->identity.id).substr(0, 8) : options.name;
   if (parts.restarted) parts.settings.core.expect_guests_for = std::chrono::milliseconds{2500};
   parts.options = std::move(options);
   parts.common = common;
@@ -160,11 +146,7 @@ Result<Peer> Peer::start(Options options) {
   impl->host = std::make_unique<Host>(std::move(parts));
   const SignalBlock blocked;  // every thread of the peer descends from one that starts here
   if (auto started = impl->host->start(); !started) return started.error();
-  impl->common->inbox.post([&peer = *impl->common] {
-    peer.host->calls().start(run_compactor(peer));
-    peer.host->calls().start(run_endorser(peer));
-  });
-  common->delivery->start();
+  common->delivery_thread->start();
   return Peer{std::move(impl)};
 }
 
@@ -237,15 +219,15 @@ void Peer::remove_topic_async(std::string_view name, Completion<void> done) {
 }
 
 std::vector<TopicInfo> Peer::topics() const {
-  return await_list(*impl_->common, list_topics_call(*impl_->common));
+  return await_list(*impl_->common, list_topics_call(*impl_->host));
 }
 
 void Peer::topics_async(Completion<std::vector<TopicInfo>> done) const {
-  start_call(*impl_->common, list_topics_call(*impl_->common), std::move(done));
+  start_call(*impl_->common, list_topics_call(*impl_->host), std::move(done));
 }
 
 void Peer::describe_async(std::vector<std::string> names, Completion<std::vector<TopicInfo>> done) const {
-  start_call(*impl_->common, describe_call(*impl_->common, std::move(names)), std::move(done));
+  start_call(*impl_->common, describe_call(*impl_->host, std::move(names)), std::move(done));
 }
 
 Result<Subscription> Peer::subscribe(std::string_view pattern, SubscribeOptions options) {
@@ -284,11 +266,11 @@ Topology Peer::topology() const {
 
 std::vector<Topology> Peer::survey(Duration within, std::size_t peers_max, const SurveyTopic& topic) const {
   auto done = std::make_shared<Answer<std::vector<Topology>>>();
-  const bool posted = impl_->common->inbox.post([common = impl_->common, within, peers_max, topic, done] {
-    common->host->inspector().start_survey(common->host->now(), within, peers_max, topic, done);
+  const bool posted = impl_->common->inbox.post([&host = *impl_->host, within, peers_max, topic, done] {
+    host.inspector().start_survey(host.now(), within, peers_max, topic, done);
   });
   if (!posted) return {};
-  return done->take();
+  return await_answer(*done);
 }
 
 std::vector<Metric> Peer::metrics() const {
@@ -305,7 +287,7 @@ std::vector<Dropped> Peer::drops() const {
 }
 
 Result<CloseReport> Peer::close(Duration within) {
-  if (impl_->common->delivery->in_own_handler())
+  if (impl_->common->delivery_thread->in_own_handler())
     return Error{Errc::wrong_thread, "close() waits for handlers, so it cannot be called from a handler"};
   return impl_->host->close(within);
 }

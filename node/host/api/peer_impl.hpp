@@ -4,9 +4,9 @@
 
 #include <boato/peer.hpp>
 
+#include "node/host/api/blocking.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/host.hpp"
-#include "node/host/topics/peer_common.hpp"
 
 #include <memory>
 
@@ -14,7 +14,7 @@ namespace boato {
 
 struct PeerImpl {
   DataFolder folder;  // let go last: until then nobody else may be this peer
-  std::shared_ptr<PeerCommon> common;
+  std::shared_ptr<HostCommon> common;
   std::unique_ptr<Host> host;
 };
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/reports.hpp"
 
-#include "node/host/api/calls.hpp"
+#include "node/engine/api/calls.hpp"
 #include "node/host/api/peer_impl.hpp"
 
 namespace boato {
 namespace {
 
-ApiCall<ReportExchange::Round> reports_call(PeerCommon& peer, std::map<PeerId, report::Question> questions,
+ApiCall<ReportExchange::Round> reports_call(Host& host, std::map<PeerId, report::Question> questions,
                                             Duration within) {
-  const std::shared_ptr<ReportExchange::Round> round = peer.host->reports().ask(questions);
-  co_await peer.host->calls().until([&] { return round->awaited.empty(); }, deadline_after(peer, within));
+  const std::shared_ptr<ReportExchange::Round> round = host.reports().ask(questions);
+  co_await host.engine().calls().until([&] { return round->awaited.empty(); }, host.now() + bounded(within));
   co_return std::move(*round);
 }
 
@@ -18,7 +18,8 @@ ApiCall<ReportExchange::Round> reports_call(PeerCommon& peer, std::map<PeerId, r
 
 Reports collect_reports(const Peer& peer, std::map<PeerId, report::Question> questions, Duration within) {
   PeerCommon& common = *PeerAccess::impl(peer).common;
-  const auto round = await_call(common, reports_call(common, std::move(questions), within));
+  const auto round =
+      await_call(common, reports_call(*PeerAccess::impl(peer).host, std::move(questions), within));
   Reports reports;
   if (!round) return reports;
   reports.unable = round->unable;

@@ -1,26 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/api/system_topics.hpp"
 
+#include "node/engine/api/topic_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/topic_calls.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 
-#include <array>
 #include <utility>
 
 namespace boato {
-
-Result<void> check_not_reserved(std::string_view topic) {
-  constexpr std::array<std::pair<std::string_view, std::string_view>, 3> reserved{
-      {{"boato/queue", "for work queues: use 'boato queue put NAME DATA'"},
-       {"boato/request", "for request/reply: use 'boato req NAME DATA'"},
-       {"boato/audit", "for the audit trail: read it with \"boato sub 'boato/audit/#'\""}}};
-  for (const auto& [stem, advice] : reserved)
-    if (topic.starts_with(stem) && (topic.size() == stem.size() || topic[stem.size()] == '/'))
-      return Error{Errc::not_allowed, std::string{topic} + " is reserved " + std::string{advice}};
-  return {};
-}
 
 Result<void> check_members_visible(const Topic& topic) {
   if (!hides_members(topic.name(), topic.contract())) return {};

@@ -4,13 +4,12 @@
 
 #include <boato/peer.hpp>
 
+#include "node/engine/api/name_checks.hpp"
+
 #include <optional>
 #include <string_view>
 
 namespace boato {
-
-// Refuses the topics that only queues, request/reply and the audit trail publish to. Errors: not_allowed.
-[[nodiscard]] Result<void> check_not_reserved(std::string_view topic);
 
 // Peer::topic without check_not_reserved, for administration.
 [[nodiscard]] Result<Topic> open_any_topic(Peer& peer, std::string_view name,

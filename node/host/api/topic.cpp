@@ -1,613 +1,79 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <boato/compaction.hpp>
+// The members of Topic and Publication that may wait.
+#include "node/engine/api/topic.hpp"
+
 #include <boato/topic.hpp>
 
-#include "node/host/api/aiming.hpp"
-#include "node/host/api/calls.hpp"
-#include "node/host/api/partition_router.hpp"
-#include "node/host/api/pending_batch.hpp"
-#include "node/host/api/topic_calls.hpp"
-#include "node/host/base/clock.hpp"
-#include "node/host/host.hpp"
-#include "node/host/publish/lone_events.hpp"
-#include "node/host/publish/receivers.hpp"
-#include "node/host/publish/verdict_book.hpp"
-#include "node/host/topics/peer_common.hpp"
-#include "node/util/units.hpp"
-#include "overlay/interest/summary_reference.hpp"
-#include "overlay/link/sodium.hpp"
-#include "overlay/membership/domains.hpp"
-#include "overlay/roster/roster.hpp"
-#include "overlay/wire/attributes.hpp"
-#include "overlay/wire/contract.hpp"
+#include "node/host/api/blocking.hpp"
 
-#include <algorithm>
-#include <array>
+#include <thread>
 
 namespace boato {
+
 namespace {
 
-constexpr std::size_t key_bytes_max = 255;
-
-Error too_large(const std::string& what, std::size_t bytes, std::size_t bytes_max, const char* setting = "") {
-  return {Errc::too_large, what + " has " + std::to_string(bytes) + " bytes, at most " +
-                               std::to_string(bytes_max) + " are allowed" + setting};
-}
-
-// What this version's contracts do not offer is refused, never weakened.
-std::optional<Error> not_offered(const PublishOptions& options, const Contract& contract,
-                                 std::uint32_t replicas) {
-  if (options.expect && !wire::is_total(contract.order))
-    return Error{Errc::not_allowed, "expect needs a topic with total order"};
-  if (options.expect && options.receipt != ReceiptLevel::by_contract &&
-      options.receipt != ReceiptLevel::ordered)
-    return Error{Errc::not_allowed,
-                 "expect is checked when the event is ordered: omit receipt, or use 'ordered'"};
-  if (options.keep_from > 0 && (contract.hold != Hold::checkpoint || !contract.domain.empty()))
-    return Error{Errc::not_allowed,
-                 "keep_from needs a topic with hold checkpoint that is not part of a domain"};
-  if (options.ttl > Duration{0} && contract.hold == Hold::checkpoint)
-    return Error{Errc::not_allowed,
-                 "a topic with hold checkpoint keeps events until a checkpoint: omit the time to live"};
-  if (options.receipt == ReceiptLevel::ordered && !wire::is_total(contract.order))
-    return Error{Errc::not_allowed,
-                 "receipt 'ordered' needs a topic with total order: use 'accepted' or 'stored'"};
-  if (options.receipt == ReceiptLevel::all && replicas == 0)
-    return Error{Errc::not_allowed,
-                 "receipt 'all' needs a topic with replicas (durability disk, order total, or uniform): use "
-                 "'accepted' or 'stored'"};
-  if (replicas < contract.min_replicas) {
-    Error error{Errc::no_quorum,
-                "the topic has " + std::to_string(replicas) + " of the " +
-                    std::to_string(contract.min_replicas) +
-                    " replicas that its contract requires: start more nodes and wait until it has grown"};
-    error.needed = contract.min_replicas;
-    error.reachable = replicas;
-    return error;
+bool await_room(PeerCommon& peer, Outbox& outbox, std::size_t size, Duration within) {
+  if (peer.pace) {
+    const auto delay = peer.pace->reserve(peer.clock->now(), 1, size, within);
+    if (!delay) return false;
+    std::this_thread::sleep_for(*delay);
   }
-  if (replicas > 0 && options.copies > replicas) {
-    Error error{Errc::no_quorum, "the topic has " + std::to_string(replicas) +
-                                     " replicas: copies must not exceed that number"};
-    error.needed = options.copies;
-    error.reachable = replicas;
-    return error;
-  }
-  if (options.receipt == ReceiptLevel::stored && contract.reliability == Reliability::unreliable)
-    return Error{Errc::not_allowed,
-                 "an unreliable topic gives no 'stored' receipts: use 'accepted', or a reliable topic"};
-  if (options.wait_for_slow && contract.reliability == Reliability::unreliable)
-    return Error{Errc::not_allowed, "an unreliable topic cannot wait for slow subscribers"};
-  if (options.copies > ReceiptBook::copies_max)
-    return Error{Errc::not_allowed, "copies may be at most " + std::to_string(ReceiptBook::copies_max)};
-  return std::nullopt;
-}
-
-std::optional<Error> check_producer(const PublishOptions& options, const TopicHandle& topic) {
-  if (!wire::is_total(topic.contract().order) || options.expect ||
-      (options.receipt != ReceiptLevel::by_contract && options.receipt != ReceiptLevel::ordered))
-    return Error{
-        Errc::not_allowed,
-        "a producer's sequence needs a topic with total order, the receipt 'ordered', and no expect"};
-  if (topic.peer->has_older_replicas)
-    return Error{Errc::no_quorum, "a producer's sequence needs release 0.3.0 on every storage node"};
-  return std::nullopt;
-}
-
-std::optional<Error> check_compactable(const PublishOptions& options, const TopicHandle& topic) {
-  if (options.key.empty())
-    return Error{Errc::not_allowed, topic.name + " is compacted, so each event needs a key"};
-  if (options.keep_from > 0 || options.to.kind() != Target::Kind::everyone)
-    return Error{Errc::not_allowed,
-                 topic.name + " is compacted, so its events have no target and no keep_from"};
-  return std::nullopt;
-}
-
-wire::EventGroup group_of(const ProducerSequence& producer, std::size_t events) {
-  wire::EventGroup group{static_cast<std::uint32_t>(events)};
-  if (producer.name.empty()) return group;
-  const Digest digest = fast_crypto().hash(personal("boato/1 producer"), std::array{bytes(producer.name)});
-  group.producer = {get_be<std::uint64_t>(view(digest).data()) | 1, producer.epoch, producer.sequence};
-  return group;
-}
-
-struct Encoded {
-  // Not initialised: written only where an event has attributes or extras.
-  std::array<std::byte, wire::attribute_bytes_max> attributes;
-  std::array<std::byte, 1280> ext;
-  TargetRoom target;
-};
-
-std::optional<Error> encode(const TopicHandle& topic, const PublishOptions& options, Encoded& room,
-                            std::optional<Bytes> given, const wire::EventGroup& group,
-                            wire::EventView& event) {
-  if (!options.producer.name.empty() || group.count > 0) event.flags |= wire::event_with_condition;
-  if (!options.attributes.empty()) {
-    const auto size = wire::encode_attributes(options.attributes, room.attributes);
-    if (!size)
-      return Error{
-          size.error(),
-          size.error() == Errc::bad_name
-              ? "attribute names must be unique, non-empty UTF-8 without NUL, and strings UTF-8 without NUL"
-              : "the attributes exceed a limit: 32 attributes, 64 bytes per name, 1 "
-                "KiB per string, 8 KiB in total"};
-    event.attributes = Bytes{room.attributes}.first(*size);
-  }
-  const std::string_view own_name = topic.own_name();
-  if (!own_name.empty()) event.flags |= wire::event_with_topic;
-  if (options.key.size() > key_bytes_max) return too_large("the key", options.key.size(), key_bytes_max);
-  if (options.content_type.size() > wire::content_type_bytes_max)
-    return too_large("the content type", options.content_type.size(), wire::content_type_bytes_max);
-  if (options.to.kind() != Target::Kind::everyone) {  // predicates read these to decide who wants the event
-    const auto size = wire::encode_ext(
-        {.content_type = options.content_type, .key = bytes(options.key), .topic = own_name}, room.ext);
-    if (!size) return Error{size.error(), "the content type is not UTF-8"};
-    event.ext = Bytes{room.ext}.first(*size);
-  }
-  const auto target = given ? Result<Bytes>{*given} : aim(topic, options.to, event, room.target);
-  if (!target) return target.error();
-  if (options.key.empty() && options.content_type.empty() && target->empty() && !options.expect &&
-      own_name.empty() && options.keep_from == 0 && group.count == 0)
-    return std::nullopt;
-  const std::uint64_t only_as =
-      options.expect ? std::min(*options.expect, ~std::uint64_t{1}) + 1 : std::uint64_t{0};
-  const auto size = wire::encode_ext({options.content_type,
-                                      bytes(options.key),
-                                      {},
-                                      *target,
-                                      only_as,
-                                      own_name,
-                                      topic.life,
-                                      options.keep_from,
-                                      group},
-                                     room.ext);
-  if (!size) return Error{size.error(), "the content type is not UTF-8"};
-  if (!target->empty()) event.flags |= wire::event_for_some;
-  if (only_as > 0) event.flags |= wire::event_with_condition;
-  event.ext = Bytes{room.ext}.first(*size);
-  return std::nullopt;
-}
-
-// An event that is refused here does not exist, so its outcome is known.
-std::optional<Error> check_quorum(const TopicHandle& topic, const PublishOptions& options) {
-  const PeerCommon& peer = *topic.peer;
-  const Contract& contract = topic.contract();
-  if (peer.disk_outbox.answers(contract, options.receipt)) return std::nullopt;
-  const bool refuses = wire::is_decided(contract) && options.on_minority == OnMinority::refuse;
-  if (!peer.is_offline || (!refuses && !options.expect))
-    return refuses ? topic.receipts->minority() : std::nullopt;
-  const bool can_wait = peer.disk_outbox.takes(contract) && !options.expect;
-  Error error{Errc::no_quorum,
-              "this peer is offline, and " + topic.name + " needs a quorum" +
-                  (can_wait ? ": with the receipt 'accepted', the event waits in the outbox" : "")};
-  error.needed = topic.replicas / 2 + 1;
-  return error;
-}
-
-std::optional<Error> check_publishing(const std::shared_ptr<TopicHandle>& handle, std::size_t payload_bytes,
-                                      const PublishOptions& options, std::size_t envelope_bytes = 0) {
-  if (!handle) return Error{Errc::closed, "this topic handle is empty"};
-  PeerCommon& peer = *handle->peer;
-  if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
-  if (handle->name.ends_with('#'))
-    return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
-  if (const auto allowed = peer.rights.check(Right::publish, handle->name); !allowed) return allowed.error();
-  if (payload_bytes > peer.payload_max + envelope_bytes)
-    return too_large("the payload", payload_bytes, peer.payload_max, " (limits.payload_max)");
-  if (options.ttl < Duration{0}) return Error{Errc::bad_config, "the time to live must not be negative"};
-  if (auto error = not_offered(options, handle->contract(), handle->replicas)) return error;
-  if (!options.producer.name.empty())
-    if (auto error = check_producer(options, *handle)) return error;
-  if (auto error = check_quorum(*handle, options)) return error;
-  return peer.disk_outbox.admit(handle->contract(), options.receipt,
-                                payload_bytes + wire::event_header_bytes);
-}
-
-wire::EventView event_with(Bytes payload, const PublishOptions& options) {
-  wire::EventView event;
-  event.time_us = wall_now_us();
-  if (options.ttl.count() > 0)
-    event.expiry_us = event.time_us + static_cast<std::uint64_t>(options.ttl.count());
-  event.payload = payload;
-  return event;
-}
-
-// A peer sends its own events from the cache. One that does not fit would hold up its stream.
-std::optional<Error> check_fits_cache(const PeerCommon& peer, std::size_t size) {
-  if (size + wire::batch_header_bytes <= peer.cache_bytes_max) return std::nullopt;
-  return too_large("the event", size + wire::batch_header_bytes, peer.cache_bytes_max,
-                   " (limits.cache_bytes_max; by default a quarter of memory_max)");
-}
-
-std::optional<Error> reserve_room(PeerCommon& peer, Outbox& outbox, std::size_t size,
-                                  const PublishOptions& options, bool wait) {
-  if (auto error = check_fits_cache(peer, size)) return error;
+  if (outbox.reserve(size)) return true;
   OutboxHub& hub = *peer.outboxes;
-  if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
-  const bool in_turn =
-      !peer.pace || peer.pace->wait(1, size, wait ? bounded(options.room_within) : Duration{0});
-  bool reserved = in_turn && outbox.reserve(size);
-  if (!reserved && wait && in_turn)
-    reserved = hub.reserve_until(size, std::chrono::steady_clock::now() + bounded(options.room_within));
-  if (!reserved) {
-    if (hub.closed()) return Error{Errc::closed, "the peer is closed"};
-    peer.refused_full.fetch_add(1, std::memory_order_relaxed);
-    return Error{Errc::would_block};
-  }
-  return std::nullopt;
-}
-
-Publication publication_of(const std::shared_ptr<TopicHandle>& handle, Seq seq,
-                           const PublishOptions& options) {
-  PeerCommon& peer = *handle->peer;
-  const bool total = wire::is_total(handle->contract().order);
-  ReceiptLevel level = options.receipt;
-  if (level == ReceiptLevel::by_contract)
-    level = total                                                       ? ReceiptLevel::ordered
-            : handle->contract().reliability == Reliability::unreliable ? ReceiptLevel::accepted
-                                                                        : ReceiptLevel::stored;
-  std::uint32_t copies = options.copies > 0 ? options.copies : ReceiptBook::stored;
-  if (level == ReceiptLevel::all) copies = total ? ReceiptBook::all_ordered : ReceiptBook::all;
-  if (level == ReceiptLevel::ordered)
-    copies = options.producer.name.empty() ? ReceiptBook::ordered : ReceiptBook::once;
-  if (peer.disk_outbox.answers(handle->contract(), level)) copies = ReceiptBook::in_outbox;
-  Publication publication = TopicAccess::publication(handle, seq, level, copies);
-  if (options.on_receipt) {
-    if (level == ReceiptLevel::accepted && copies != ReceiptBook::in_outbox) {
-      Receipt receipt;
-      receipt.id = publication.id();
-      receipt.reached = level;
-      peer.delivery->post(
-          [callback = options.on_receipt, result = Result<Receipt>{receipt}] { callback(result); });
-    } else {
-      handle->receipts->when(seq, copies, options.on_receipt);
-    }
-  }
-  return publication;
-}
-
-// At a low rate the publishing thread sends the event itself.
-Result<Seq, Errc> send_or_queue(TopicHandle& topic, const wire::EventView& event) {
-  LoneEvents& lone = LoneEvents::of_this_thread();
-  if (!lone.is_lone(event.time_us)) return topic.outbox->add(event);
-  const auto seq = topic.outbox->add_lone(event);
-  if (!topic.peer->loop.borrow()) topic.peer->inbox.wake();
-  lone.on_sent(wall_now_us());
-  return seq;
-}
-
-Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes payload,
-                            const PublishOptions& options, bool wait, std::optional<Bytes> target = {},
-                            std::size_t envelope_bytes = 0, const wire::EventView* old = nullptr,
-                            std::uint32_t flags = 0) {
-  if (auto error = check_publishing(handle, payload.size(), options, envelope_bytes))
-    return std::move(*error);
-  if (!target && is_compacted(handle->contract()))
-    if (auto error = check_compactable(options, *handle)) return std::move(*error);
-  Encoded room;
-  wire::EventView event = event_with(payload, options);
-  if (old) event = {old->time_us, old->expiry_us, 0, {}, {}, payload};
-  event.flags = flags;
-  const wire::EventGroup group = group_of(options.producer, options.producer.name.empty() ? 0 : 1);
-  if (auto error = encode(*handle, options, room, target, group, event)) return std::move(*error);
-  const std::size_t size = wire::BatchBuilder::event_bytes(event);
-  if (auto error = reserve_room(*handle->peer, *handle->outbox, size, options, wait))
-    return std::move(*error);
-  // An event loop publishes a window of events after each commit, and the wait between looks like a low rate.
-  const bool comes_in_bursts = old || (!wait && wire::is_total(handle->contract().order));
-  if (options.wait_for_slow) handle->outbox->pace();
-  const auto seq = comes_in_bursts ? handle->outbox->add(event) : send_or_queue(*handle, event);
-  if (!seq) {
-    handle->peer->outboxes->release(size);
-    return Error{seq.error(), handle->name + " is closed for publishing"};
-  }
-  if (wire::Target chosen; options.to.kind() == Target::Kind::any &&
-                           wire::parse_target(wire::target_of(event), chosen) && chosen.count() > 0)
-    handle->receipts->note_recipient(*seq, chosen.key(0));
-  return publication_of(handle, *seq, options);
-}
-
-Result<std::unique_ptr<PendingBatch>> encode_events(const std::shared_ptr<TopicHandle>& handle,
-                                                    std::span<const BatchEvent> events,
-                                                    const PublishOptions& options, bool is_group) {
-  auto batch = std::make_unique<PendingBatch>(handle, options.room_within, events.size(), is_group);
-  PublishOptions own{.to = options.to, .producer = options.producer};
-  wire::EventGroup group = group_of(options.producer, is_group ? events.size() : 0);
-  Encoded room;
-  for (const BatchEvent& event : events) {
-    own.attributes = event.attributes.empty() ? options.attributes : event.attributes;
-    own.key = event.key.empty() ? options.key : event.key;
-    own.content_type = event.content_type.empty() ? options.content_type : event.content_type;
-    if (&event == &events.back()) own.keep_from = options.keep_from;
-    if (is_compacted(handle->contract()))
-      if (auto error = check_compactable(own, *handle)) return std::move(*error);
-    wire::EventView view = event_with(event.payload, options);
-    if (auto error = encode(*handle, own, room, Bytes{}, std::exchange(group, {}), view))
-      return std::move(*error);
-    batch->add(view);
-  }
-  if (auto error = check_fits_cache(*handle->peer, batch->size())) return std::move(*error);
-  return batch;
-}
-
-// What fits into one batch on the wire needs no group, so replicas of older releases can commit it.
-Result<std::unique_ptr<PendingBatch>> encode_batch(const std::shared_ptr<TopicHandle>& handle,
-                                                   std::span<const BatchEvent> events,
-                                                   const PublishOptions& options) {
-  constexpr std::size_t overhead_max = std::size_t{32} << 10;  // what a frame has beyond the payload limit
-  std::size_t largest = 0, total = 0;
-  for (const BatchEvent& event : events) {
-    largest = std::max(largest, event.payload.size());
-    total += event.payload.size();
-  }
-  if (auto error = check_publishing(handle, largest, options)) return std::move(*error);
-  if (!wire::is_total(handle->contract().order) || options.expect ||
-      options.to.kind() != Target::Kind::everyone)
-    return Error{Errc::not_allowed,
-                 "publish_all needs a topic with total order, and takes no expect and no target"};
-  if (events.empty() || events.size() > wire::group_events_max)
-    return Error{events.empty() ? Errc::not_allowed : Errc::too_large, "publish_all takes 1 to 65536 events"};
-
-  if (options.wait_for_slow) handle->outbox->pace();
-  const PeerCommon& peer = *handle->peer;
-  if (options.producer.name.empty() && events.size() <= wire::batch_events_max && total <= peer.payload_max) {
-    auto batch = encode_events(handle, events, options, false);
-    if (!batch || (*batch)->size() <= peer.payload_max + overhead_max) return batch;
-  }
-  if (peer.has_older_replicas)
-    return Error{
-        Errc::too_large,
-        "while a storage node runs a release before 0.3.0, publish_all takes at most 256 events, which "
-        "together are as large as one payload"};
-  return encode_events(handle, events, options, true);
-}
-
-Result<Publication> audited(const std::shared_ptr<TopicHandle>& handle, Result<Publication> result) {
-  if (!result && handle) handle->peer->refusals.add(handle->name, result.error());
-  return result;
-}
-
-Result<Publication> batch_outcome(const PendingBatch& batch, const Result<Seq>& last,
-                                  const PublishOptions& options) {
-  if (!last) return audited(batch.topic(), last.error());
-  return publication_of(batch.topic(), *last, options);
-}
-
-// The part of publish_all that runs in the caller's thread. If the result is empty, `waiting` has the batch.
-std::optional<Result<Publication>> begin_batch(const std::shared_ptr<TopicHandle>& handle,
-                                               std::span<const BatchEvent> events,
-                                               const PublishOptions& options,
-                                               std::unique_ptr<PendingBatch>& waiting) {
-  auto batch = encode_batch(handle, events, options);
-  if (!batch) return audited(handle, batch.error());
-  if (const auto last = (*batch)->try_publish(monotonic_now())) return batch_outcome(**batch, *last, options);
-  waiting = std::move(*batch);
-  return std::nullopt;
-}
-
-ApiCall<Publication> finish_batch(std::unique_ptr<PendingBatch> batch, PublishOptions options) {
-  Host& host = *batch->topic()->peer->host;
-  std::optional<Result<Seq>> last;
-  const auto ended = [&] { return (last = batch->try_publish(host.now())).has_value(); };
-  while (!last) co_await host.calls().until(ended, batch->next_deadline(host.now()));
-  co_return batch_outcome(*batch, *last, options);
-}
-
-// Waits until the condition holds or the time is over. The caller finds out which.
-ApiCall<void> condition_call(PeerCommon& peer, std::function<bool()> condition, Duration within) {
-  co_await peer.host->calls().until(std::move(condition), deadline_after(peer, within));
-  co_return {};
-}
-
-ApiCall<std::vector<Member>> members_call(std::shared_ptr<TopicHandle> opened) {
-  std::vector<Member> out;
-  const TopicHandle& handle = *current(opened);
-  std::ignore = co_await learn_all_members(*handle.peer, handle.tag);
-  const Roster* roster = handle.peer->host->core().roster(handle.tag);
-  if (!roster) co_return out;
-  const bool shared = !handle.own_name().empty() || handle.peer->host->core().domains().has(handle.name);
-  for (const RingMember& m : roster->all()) {
-    const bool receives = may_receive(*m.record, shared ? std::string_view{opened->name} : "");
-    const std::string_view text = m.record->interest_text();
-    Member& member = out.emplace_back();
-    member.id = m.record->id;
-    member.receives = receives;
-    member.interest = interest_in_words(text.empty() ? interest_everything : text);
-    const Bytes said = m.record->attributes();
-    if (said.empty()) continue;
-    member.memory = std::make_shared<const std::vector<std::byte>>(said.begin(), said.end());
-    static_cast<void>(wire::decode_attributes(*member.memory, member.attributes));
-  }
-  co_return std::move(out);
-}
-
-ApiCall<void> wait_members_call(std::shared_ptr<TopicHandle> handle, std::size_t count, Duration within) {
-  Host& host = *handle->peer->host;
-  const auto request = std::make_shared<MembersRequest>();
-  request->topic = current(handle)->tag;
-  request->name = handle->name;
-  request->count = count;
-  request->within = within;
-  host.topics().wait_members(host.now(), request);
-  co_await host.calls().until([&] { return request->answer.given(); });
-  co_return request->answer.take();
-}
-
-using TopicParts = std::vector<PartitionRouter::Part>;
-
-TopicParts parts_of(const std::shared_ptr<TopicHandle>& plain,
-                    const std::shared_ptr<PartitionRouter>& router) {
-  return router && router->count() > 0 ? router->parts() : TopicParts{plain};
-}
-
-// A member receives a partitioned topic if it receives every partition.
-ApiCall<std::vector<Member>> common_members_call(TopicParts parts) {
-  std::optional<std::vector<Member>> common;
-  for (const PartitionRouter::Part& part : parts) {
-    if (!part) continue;
-    auto members = co_await members_call(*part);
-    if (!common) {
-      common = std::move(*members);
-      continue;
-    }
-    for (Member& member : *common) {
-      const auto same = std::ranges::find(*members, member.id, &Member::id);
-      member.receives = member.receives && same != members->end() && same->receives;
-    }
-  }
-  co_return std::move(common).value_or(std::vector<Member>{});
-}
-
-ApiCall<void> wait_common_members_call(PeerCommon& peer, TopicParts parts, std::size_t count,
-                                       Duration within) {
-  const Time deadline = deadline_after(peer, within);
-  for (const PartitionRouter::Part& part : parts) {
-    if (!part) co_return part.error();
-    const auto waited = co_await wait_members_call(*part, count, bounded(deadline - peer.host->now()));
-    if (!waited) co_return waited;
-  }
-  co_return {};
-}
-
-Result<Publication> publish_routed(const PartitionRouter& router, Bytes payload,
-                                   const PublishOptions& options, bool wait) {
-  const PartitionRouter::Part part = router.route(options.key, options);
-  if (!part) return part.error();
-  return audited(*part, publish(current(*part), payload, options, wait));
+  bool is_reserved = false;
+  const auto has_ended = [&] {
+    is_reserved = hub.reserve_again(size);
+    return is_reserved || hub.closed();
+  };
+  ChangeWait{hub.changes()}.until(has_ended, steady_after(within));
+  return is_reserved;
 }
 
 }  // namespace
 
-std::string_view Publication::topic() const { return topic_ ? std::string_view{topic_->name} : ""; }
+PublishWaits publish_waits(bool for_room) { return {for_room ? await_room : nullptr, await_call<void>}; }
 
+// It waits at the receipt book itself, which saves a thread switch for each event.
 Result<Receipt> Publication::wait(Duration within) const {
-  if (!topic_) return Error{Errc::closed, "this publication is empty"};
-  if (level_ == ReceiptLevel::accepted && copies_ != ReceiptBook::in_outbox) {
-    Receipt receipt;
-    receipt.id = id_;
-    receipt.reached = ReceiptLevel::accepted;
-    return receipt;
-  }
-  if (!verdicts_) return topic_->receipts->wait(Seq{id_.seq}, copies_, within);
-  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
-  Result<Receipt> ordered = topic_->receipts->wait(Seq{id_.seq}, copies_, within);
-  if (!ordered) return ordered;
-  return verdicts_->wait(*ordered,
-                         std::chrono::duration_cast<Duration>(deadline - std::chrono::steady_clock::now()));
-}
-
-// The blocking form waits at the receipt book itself, which saves a thread switch for each event.
-void Publication::wait_async(Duration within, Completion<Receipt> done) const {
-  if (!topic_ || !done) return complete_at_once(done, wait(Duration{0}));
-  const auto answered = [self = *this] {
-    if (self.level_ == ReceiptLevel::accepted && self.copies_ != ReceiptBook::in_outbox) return true;
-    ReceiptBook& receipts = *self.topic_->receipts;
-    const Seq seq{self.id_.seq};
-    return receipts.answered(seq, self.copies_) &&
-           (!self.verdicts_ || self.verdicts_->answered(seq.raw()) || !receipts.wait(seq, self.copies_, {}));
-  };
-  start_call<void>(*topic_->peer, condition_call(*topic_->peer, answered, within),
-                   [self = *this, callback = std::move(done)](const Result<void>& waited) {
-                     Result<Receipt> receipt = self.wait(Duration{0});
-                     if (!waited && !receipt && receipt.error().code == Errc::timeout)
-                       receipt = waited.error();
-                     callback(std::move(receipt));
-                   });
-}
-
-Result<Publication> TopicAccess::put(const std::shared_ptr<TopicHandle>& queue, Bytes payload,
-                                     const PublishOptions& options, bool wait, std::size_t envelope_bytes,
-                                     std::shared_ptr<VerdictBook> verdicts) {
-  Result<Publication> publication = boato::publish(queue, payload, options, wait, {}, envelope_bytes);
-  if (publication) publication->verdicts_ = std::move(verdicts);
-  return publication;
-}
-
-Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,
-                                         Bytes target) {
-  return boato::publish(current(topic.handle_), payload, options, true, target);
-}
-
-Result<Publication> TopicAccess::publish_for_key(const Topic& topic, Bytes payload,
-                                                 const PublishOptions& options) {
-  return boato::publish(current(topic.handle_), payload, options, true, {}, 0, nullptr,
-                        options.expect ? std::uint32_t{wire::event_expects_key} : 0);
-}
-
-Result<Publication> TopicAccess::try_publish(const Topic& topic, Bytes payload, const PublishOptions& options,
-                                             Bytes target, std::size_t envelope_bytes) {
-  return boato::publish(current(topic.handle_), payload, options, false, target, envelope_bytes);
-}
-
-bool Topic::deduplicates() const { return handle_ && !handle_->peer->has_older_replicas; }
-
-Result<Publication> TopicAccess::republish(const Topic& topic, const wire::EventView& old,
-                                           const PublishOptions& options, Bytes target) {
-  return boato::publish(current(topic.handle_), old.payload, options, true, target, 0, &old);
+  const SteadyTime deadline = steady_after(within);
+  while (ChangeSignal* awaited = within > Duration{0} ? TopicAccess::awaited_by(*this) : nullptr)
+    if (!ChangeWait{*awaited}.until([&] { return TopicAccess::awaited_by(*this) != awaited; }, deadline))
+      break;
+  return TopicAccess::receipt(*this);
 }
 
 Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options) {
-  if (partitions() > 0) return publish_routed(*router_, payload, options, true);
-  return audited(handle_, boato::publish(current(handle_), payload, options, true));
+  return TopicAccess::publish(*this, payload, options, publish_waits());
 }
 
 Result<Publication> Topic::try_publish(Bytes payload, const PublishOptions& options) {
-  if (partitions() > 0) return publish_routed(*router_, payload, options, false);
-  return audited(handle_, boato::publish(current(handle_), payload, options, false));
+  return TopicAccess::publish(*this, payload, options, publish_waits(false));
 }
 
 Result<Publication> Topic::publish_all(std::span<const BatchEvent> events, const PublishOptions& options) {
   std::unique_ptr<PendingBatch> waiting;
-  const PartitionRouter::Part part = partitions() > 0 ? router_->route(events, options) : handle_;
-  if (!part) return part.error();
-  if (auto result = begin_batch(current(*part), events, options, waiting)) return std::move(*result);
+  if (auto result = begin_batch(*this, events, options, waiting)) return std::move(*result);
   return await_call(*handle_->peer, finish_batch(std::move(waiting), options));
-}
-
-void Topic::publish_all_async(std::span<const BatchEvent> events, const PublishOptions& options,
-                              Completion<Publication> done) {
-  std::unique_ptr<PendingBatch> waiting;
-  const PartitionRouter::Part part = partitions() > 0 ? router_->route(events, options) : handle_;
-  if (!part) return complete_at_once(done, part.error());
-  if (auto result = begin_batch(current(*part), events, options, waiting))
-    return complete_at_once(done, std::move(*result));
-  waiting->copy_payloads();
-  start_call(*handle_->peer, finish_batch(std::move(waiting), options), std::move(done));
-}
-
-const std::string& Topic::name() const {
-  static const std::string none;
-  if (router_) return router_->name();
-  return handle_ ? handle_->name : none;
-}
-
-std::uint32_t Topic::partitions() const { return router_ ? router_->count() : 0; }
-
-const Contract& Topic::contract() const {
-  static const Contract none;
-  return handle_ ? current(handle_)->contract() : none;
 }
 
 std::vector<Member> Topic::members() const {
   if (!handle_) return {};
-  return await_list(*handle_->peer, common_members_call(parts_of(handle_, router_)));
-}
-
-void Topic::members_async(Completion<std::vector<Member>> done) const {
-  if (!handle_) return complete_at_once(done, peer_closed_error());
-  start_call(*handle_->peer, common_members_call(parts_of(handle_, router_)), std::move(done));
+  return await_list(*handle_->peer, common_members_call(*this));
 }
 
 Result<void> Topic::wait_members(std::size_t count, Duration within) {
   if (!handle_) return peer_closed_error();
-  return await_call(*handle_->peer,
-                    wait_common_members_call(*handle_->peer, parts_of(handle_, router_), count, within));
+  return await_call(*handle_->peer, wait_common_members_call(*this, count, within));
 }
 
-void Topic::wait_members_async(std::size_t count, Duration within, Completion<void> done) {
-  if (!handle_) return complete_at_once(done, peer_closed_error());
-  start_call(*handle_->peer,
-             wait_common_members_call(*handle_->peer, parts_of(handle_, router_), count, within),
-             std::move(done));
+Result<LogPage> Topic::read(std::uint64_t first, std::size_t bytes_max, Duration within) const {
+  if (auto error = check_one_log(*this)) return *error;
+  return await_call(*handle_->peer, read_call(handle_, first, bytes_max, within));
+}
+
+Result<LogBounds> Topic::bounds(std::optional<WallTime> time, Duration within) const {
+  if (auto error = check_one_log(*this)) return *error;
+  return await_call(*handle_->peer, bounds_call(handle_, time, within));
 }
 
 }  // namespace boato

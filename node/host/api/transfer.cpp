@@ -203,7 +203,8 @@ Result<Transfer> import_topic_from(Peer& peer, const InputFile& file, std::strin
       const bool for_some = (event.flags & wire::event_for_some) != 0;
       const auto into = topic_for(event);
       if (!into) return into.error();
-      auto sent = TopicAccess::publish(**into, event.payload, options, for_some ? ext.target : Bytes{});
+      auto sent = TopicAccess::publish_to(**into, event.payload, options, for_some ? ext.target : Bytes{},
+                                          publish_waits());
       if (!sent) return sent.error();
       unconfirmed.push_back(std::move(*sent));
       ++done.events;

@@ -3,12 +3,12 @@
 #include <boato/admin.hpp>
 #include <boato/backup.hpp>
 
+#include "node/engine/queues/binding.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/backup/open_files.hpp"
 #include "node/host/backup/queue_scan.hpp"
 #include "node/host/backup/topic_dump.hpp"
 #include "node/host/base/clock.hpp"
-#include "node/host/queues/binding.hpp"
 #include "overlay/membership/domains.hpp"
 #include "overlay/parse/restore_topic.hpp"
 
@@ -190,7 +190,7 @@ Result<BackupTotals> export_queue(Peer& peer, std::string_view queue, const std:
 Result<std::vector<Event>> peek_queue(Peer& peer, std::string_view queue, std::size_t count) {
   const auto declaration = backup::declaration_of_queue(peer, queue);
   if (!declaration) return declaration.error();
-  PeerCommon& common = *PeerAccess::impl(peer).common;
+  HostCommon& common = *PeerAccess::impl(peer).common;
   std::vector<Event> events;
   const auto collect = [&](const backup::Queued& queued) -> Result<void> {
     if (queued.queue != queue || events.size() >= count) return {};

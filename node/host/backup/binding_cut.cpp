@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/binding_cut.hpp"
 
+#include "node/engine/queues/binding.hpp"
 #include "node/host/api/history_scan.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/queues/binding.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/target.hpp"
 

@@ -2,8 +2,8 @@
 // Places the cursor of a queue's binding in a backup, so that the restored queue gets each event once.
 #pragma once
 
+#include "node/engine/delivery/event_filter.hpp"
 #include "node/host/backup/job.hpp"
-#include "node/host/delivery/event_filter.hpp"
 #include "overlay/queue/duplicates.hpp"
 #include "overlay/queue/settings.hpp"
 

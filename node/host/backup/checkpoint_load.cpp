@@ -33,7 +33,7 @@ Result<void> CheckpointLoad::publish_part(std::uint64_t upto, std::uint64_t keep
   PublishOptions options{.content_type = compacted_part_type, .keep_from = keep_from};
   if (purged_ > 0) options.attributes.push_back({purged_attribute, static_cast<std::int64_t>(purged_)});
   for (const auto until = std::chrono::steady_clock::now() + stall_max;;) {
-    auto sent = TopicAccess::try_publish(topic_, payload, options, target_nobody(), payload.size());
+    auto sent = TopicAccess::publish_to(topic_, payload, options, target_nobody(), {}, payload.size());
     if (sent || sent.error().code != Errc::would_block || std::chrono::steady_clock::now() > until)
       return window_.add(std::move(sent));
     std::this_thread::sleep_for(std::chrono::milliseconds{2});

@@ -2,8 +2,8 @@
 // Loads a compacted topic as one checkpoint, so that the removed numbers cost nothing.
 #pragma once
 
+#include "node/engine/delivery/compacted_part.hpp"
 #include "node/host/backup/job.hpp"
-#include "node/host/delivery/compacted_part.hpp"
 
 namespace boato::backup {
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/queue_load.hpp"
 
-#include "node/host/queues/queue_handle.hpp"
+#include "node/engine/queues/queue_handle.hpp"
+#include "node/host/api/blocking.hpp"
 
 namespace boato::backup {
 
@@ -24,7 +25,8 @@ Result<void> QueueLoad::add(std::string_view name, const Queued& queued) {
   const queue::Buffer put = queue::encode(
       queue::Put{queued.message, queued.delay, queued.ttl, {}, {origin_, 1, ++job_.totals.messages}});
   const PublishOptions options{.content_type = queue::operation_type, .room_within = stall_max};
-  if (auto sent = window_.add(TopicAccess::put(handle.topic(), put, options, true, put.size(), nullptr));
+  if (auto sent =
+          window_.add(TopicAccess::put(handle.topic(), put, options, publish_waits(), put.size(), nullptr));
       !sent)
     return error_in(name, sent.error());
   return job_.report();

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/queue_scan.hpp"
 
+#include "node/engine/delivery/shared_batch.hpp"
 #include "node/host/api/history_scan.hpp"
 #include "node/host/base/clock.hpp"
-#include "node/host/delivery/shared_batch.hpp"
 
 #include <algorithm>
 #include <thread>

@@ -4,17 +4,17 @@
 #include <boato/admin.hpp>
 #include <boato/backup.hpp>
 
+#include "node/engine/api/topic_calls.hpp"
+#include "node/engine/queues/binding.hpp"
+#include "node/engine/queues/descriptions.hpp"
 #include "node/host/api/catalog_wait.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
-#include "node/host/api/topic_calls.hpp"
 #include "node/host/backup/open_files.hpp"
 #include "node/host/backup/queue_load.hpp"
 #include "node/host/backup/restore_checks.hpp"
 #include "node/host/backup/single_topic.hpp"
 #include "node/host/backup/topic_load.hpp"
-#include "node/host/queues/binding.hpp"
-#include "node/host/queues/descriptions.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/domains.hpp"
 

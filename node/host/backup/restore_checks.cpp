@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/backup/restore_checks.hpp"
 
+#include "node/engine/base/placement.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/reports.hpp"
-#include "node/host/config/placement.hpp"
 #include "node/util/printable.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"

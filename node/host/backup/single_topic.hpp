@@ -2,9 +2,9 @@
 // A restore handles each partition as a topic of its own. These calls omit the partitions under a name.
 #pragma once
 
+#include "node/engine/api/subscribing.hpp"
+#include "node/engine/api/topic_calls.hpp"
 #include "node/host/api/peer_impl.hpp"
-#include "node/host/api/subscribing.hpp"
-#include "node/host/api/topic_calls.hpp"
 
 namespace boato {
 

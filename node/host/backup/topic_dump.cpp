@@ -23,15 +23,15 @@ Result<void> TopicDump::read_cursors() {
   const auto until = std::chrono::steady_clock::now() + stall_max / 3;
   for (; std::chrono::steady_clock::now() < until;
        std::this_thread::sleep_for(std::chrono::milliseconds{2})) {
-    auto positions =
-        impl.common->inbox.call([&] { return host.topics().cursors().poll(host.now(), topic_.tag, survey); });
+    auto positions = impl.common->inbox.call(
+        [&] { return host.engine().topics().cursors().poll(host.now(), topic_.tag, survey); });
     if (!positions) return Error{Errc::closed, "the peer is closed"};
     if (!*positions && was_removed(job_.peer, topic_)) break;
     if (!*positions) continue;
     positions_ = std::move(**positions);
     return job_.report();
   }
-  impl.common->inbox.call([&] { host.topics().cursors().cancel(topic_.tag); });
+  impl.common->inbox.call([&] { host.engine().topics().cursors().cancel(topic_.tag); });
   return Error{Errc::no_quorum, "no quorum of the replicas of " + topic_.name +
                                     " has listed its cursors: they must be reachable, and of release 0.3.0"};
 }

@@ -2,9 +2,9 @@
 // Writes the events and cursors of one topic into a backup.
 #pragma once
 
+#include "node/engine/topics/cursor_survey.hpp"
 #include "node/host/backup/binding_cut.hpp"
 #include "node/host/backup/spool.hpp"
-#include "node/host/topics/cursor_survey.hpp"
 
 namespace boato::backup {
 

@@ -3,13 +3,14 @@
 
 #include <boato/compaction.hpp>
 
+#include "node/engine/delivery/compacted_part.hpp"
+#include "node/engine/topics/peer_common.hpp"
+#include "node/host/api/blocking.hpp"
 #include "node/host/api/lookup.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/api/system_topics.hpp"
 #include "node/host/backup/single_topic.hpp"
 #include "node/host/base/clock.hpp"
-#include "node/host/delivery/compacted_part.hpp"
-#include "node/host/topics/peer_common.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/origin.hpp"
@@ -95,7 +96,7 @@ Result<void> TopicLoad::publish(const Topic& topic, const wire::EventView& event
     options.attributes.push_back({wire::origin_attribute, std::string_view{origin_text}});
   }
   const auto send = [&] {
-    return TopicAccess::republish(topic, event, options, for_some ? ext.target : Bytes{});
+    return TopicAccess::republish(topic, event, options, for_some ? ext.target : Bytes{}, publish_waits());
   };
   auto sent = send();
   if (!sent && sent.error().code == Errc::too_large && !origin_text.empty()) {

@@ -2,7 +2,7 @@
 // The two clocks of the real world; everything else gets the time as an argument.
 #pragma once
 
-#include "overlay/base/strong.hpp"
+#include "node/engine/base/ports.hpp"
 
 #include <uv.h>
 
@@ -21,5 +21,11 @@ namespace boato {
   return static_cast<std::uint64_t>(
       std::chrono::duration_cast<Duration>(std::chrono::system_clock::now().time_since_epoch()).count());
 }
+
+class SystemClock final : public ClockPort {
+ public:
+  [[nodiscard]] Time now() const override { return monotonic_now(); }
+  [[nodiscard]] std::uint64_t wall_us() const override { return wall_now_us(); }
+};
 
 }  // namespace boato

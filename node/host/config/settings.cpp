@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/config/settings.hpp"
 
-#include "node/host/config/placement.hpp"
+#include "node/engine/base/placement.hpp"
 #include "node/util/file_handle.hpp"
 #include "node/util/nearest.hpp"
 #include "node/util/units.hpp"

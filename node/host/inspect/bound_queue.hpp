@@ -2,7 +2,7 @@
 // Finds the queue behind a durable cursor, so that operators see its name instead of its tag.
 #pragma once
 
-#include "node/host/queues/binding.hpp"
+#include "node/engine/queues/binding.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/membership/directory.hpp"
 

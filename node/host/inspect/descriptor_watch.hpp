@@ -3,7 +3,7 @@
 // the store and the application.
 #pragma once
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 
 namespace boato {
 

@@ -7,9 +7,6 @@ namespace boato {
 
 void DeviceWatch::update(Time now) {
   if ((core_.self().flags & (wire::flag_leaf | wire::flag_outbox)) == 0) return;
-  common_.disk_outbox.set_bytes(core_.outbox_bytes());
-  if (const bool offline = core_.is_offline(now); common_.is_offline.exchange(offline) != offline)
-    log_.line(now, LinkId{}, offline ? "node.offline" : "node.online", {.level = offline ? "warn" : "info"});
   if (now < log_at_) return;
   log_at_ = now + std::chrono::seconds{5};
   for (const OutboxTopic& topic : outbox(now)) {

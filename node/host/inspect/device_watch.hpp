@@ -4,9 +4,8 @@
 
 #include <boato/device.hpp>
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 #include "node/host/net/network.hpp"
-#include "node/host/topics/peer_common.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <map>
@@ -15,10 +14,10 @@ namespace boato {
 
 class DeviceWatch {
  public:
-  DeviceWatch(PeerCommon& common, const PeerCore& core, const Network& network, HostLog& log)
-      : common_{common}, core_{core}, network_{network}, log_{log} {}
+  DeviceWatch(const PeerCore& core, const Network& network, HostLog& log)
+      : core_{core}, network_{network}, log_{log} {}
 
-  // Tells the publishing threads, and logs what has changed.
+  // Logs what has changed in the outbox.
   void update(Time now);
   [[nodiscard]] DeviceState state(Time now) const;
   void add_metrics(Time now, std::vector<Metric>& out) const;
@@ -26,7 +25,6 @@ class DeviceWatch {
  private:
   [[nodiscard]] std::vector<OutboxTopic> outbox(Time now) const;
 
-  PeerCommon& common_;
   const PeerCore& core_;
   const Network& network_;
   HostLog& log_;

@@ -5,7 +5,7 @@
 
 #include <boato/storage.hpp>
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 #include "overlay/core/inspect/vital_signs.hpp"
 #include "overlay/peer_core.hpp"
 

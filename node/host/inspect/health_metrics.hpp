@@ -4,7 +4,7 @@
 
 #include <boato/peer.hpp>
 
-#include "node/host/publish/timings.hpp"
+#include "node/engine/publish/timings.hpp"
 #include "node/host/storage/host_store.hpp"
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/peer_core.hpp"

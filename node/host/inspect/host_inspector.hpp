@@ -5,10 +5,10 @@
 
 #include <boato/peer.hpp>
 
-#include "node/host/base/drop_table.hpp"
+#include "node/engine/base/drop_table.hpp"
+#include "node/engine/topics/subscription_table.hpp"
 #include "node/host/inspect/survey.hpp"
 #include "node/host/net/network.hpp"
-#include "node/host/topics/subscription_table.hpp"
 
 #include <array>
 #include <cstdint>

@@ -2,7 +2,7 @@
 // Logs what happens to the nodes of the register, and to this peer's replicas. Loop thread only.
 #pragma once
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <map>

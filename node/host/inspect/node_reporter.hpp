@@ -3,11 +3,11 @@
 // incidents. Loop thread only.
 #pragma once
 
+#include "node/engine/queues/local_queues.hpp"
 #include "node/host/inspect/device_watch.hpp"
 #include "node/host/inspect/healing_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/node_report.hpp"
-#include "node/host/queues/local_queues.hpp"
 #include "node/host/storage/host_store.hpp"
 
 #include <deque>

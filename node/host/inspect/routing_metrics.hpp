@@ -2,7 +2,7 @@
 // Reports how much traffic content routing and sites save in each topic.
 #pragma once
 
-#include "node/host/topics/subscription_table.hpp"
+#include "node/engine/topics/subscription_table.hpp"
 #include "overlay/core/inspect/topic_view.hpp"
 
 #include <span>

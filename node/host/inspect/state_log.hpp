@@ -2,7 +2,7 @@
 // Logs changes of the core's state, which it compares four times a second. Loop thread only.
 #pragma once
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <set>

@@ -4,7 +4,7 @@
 
 #include <boato/peer.hpp>
 
-#include "node/host/base/answer.hpp"
+#include "node/engine/base/answer.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <map>

@@ -4,8 +4,8 @@
 // nothing of topics. Loop thread only.
 #pragma once
 
+#include "node/engine/delivery/log.hpp"
 #include "node/host/config/settings.hpp"
-#include "node/host/delivery/log.hpp"
 #include "node/host/net/acceptor.hpp"
 #include "node/host/net/connection.hpp"
 #include "node/host/net/link_renewal.hpp"

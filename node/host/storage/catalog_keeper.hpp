@@ -5,7 +5,7 @@
 // thread only.
 #pragma once
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 #include "node/host/storage/catalog_file.hpp"
 #include "overlay/fleet/saved_fleet.hpp"
 

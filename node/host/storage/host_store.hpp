@@ -7,7 +7,7 @@
 #include <boato/result.hpp>
 #include <boato/storage.hpp>
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 #include "node/loop/inbox.hpp"
 #include "node/store/store.hpp"
 #include "overlay/effects/effects.hpp"

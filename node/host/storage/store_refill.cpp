@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/storage/store_refill.hpp"
 
-#include "node/host/delivery/log.hpp"
+#include "node/engine/delivery/log.hpp"
 #include "overlay/membership/directory.hpp"
 
 #include <algorithm>
