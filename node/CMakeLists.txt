@@ -184,13 +184,16 @@ set(host_sources
   host/storage/catalog_file.cpp
   host/storage/catalog_keeper.cpp
   host/storage/device_store.cpp
-  host/storage/host_store.cpp
   host/storage/nodes_file.cpp
-  host/storage/store_reads.cpp
   host/storage/store_refill.cpp
   host/storage/topic_file.cpp
   loop/loop.cpp
 )
+if(BOATO_STORE)
+  list(APPEND host_sources host/storage/host_store.cpp host/storage/store_reads.cpp)
+else()
+  list(APPEND host_sources host/storage/no_store.cpp)
+endif()
 
 # The durable store of a replica, on SQLite.
 set(store_sources
@@ -362,7 +365,7 @@ boato_join_units(boato_engine node_engine node_engine_api node_engine_queues nod
 boato_precompile(boato_engine <condition_variable> <mutex> <thread>)
 boato_precompile_parts(boato_engine include/boato/peer.hpp overlay/effects/effects.hpp overlay/effects/self.hpp)
 
-if(store_sources)
+if(BOATO_STORE)
   add_library(boato_store STATIC ${store_sources})
   set_target_properties(boato_store PROPERTIES EXPORT_NAME store)
   target_include_directories(boato_store PRIVATE ${PROJECT_SOURCE_DIR})
@@ -382,8 +385,11 @@ if(host_sources)
   target_include_directories(boato_host PRIVATE ${PROJECT_SOURCE_DIR})
   target_link_libraries(boato_host
     PUBLIC boato Threads::Threads
-    PRIVATE boato_store $<BUILD_INTERFACE:boato_warnings> $<BUILD_INTERFACE:boato_msgpack> PkgConfig::uv
+    PRIVATE $<BUILD_INTERFACE:boato_warnings> $<BUILD_INTERFACE:boato_msgpack> PkgConfig::uv
       PkgConfig::sodium PkgConfig::utf8proc)
+  if(BOATO_STORE)
+    target_link_libraries(boato_host PRIVATE boato_store)
+  endif()
   if(BOATO_WITH_OPENSSL)
     target_link_libraries(boato_host PRIVATE OpenSSL::Crypto)
     target_compile_definitions(boato_host PRIVATE BOATO_OPENSSL)
@@ -392,6 +398,7 @@ if(host_sources)
   boato_unit(boato_host api host/api host/base loop)
   boato_unit(boato_host frames host/api/control_frames.cpp)
   boato_unit(boato_host io host/config host/net host/storage)
+  boato_unit(boato_host store host/storage/host_store.cpp host/storage/store_reads.cpp)
   boato_unit(boato_host node_host host/inspect)
   boato_join_units(boato_host api frames node_host)
   boato_precompile(boato_host <condition_variable> <mutex> <thread>)
@@ -415,7 +422,10 @@ if(BOATO_BUILD_C)
   # Not named libboato: -lboato must keep finding the static C++ library.
   add_library(boato_c SHARED c/api.cpp c/batches.cpp c/control.cpp c/groups.cpp c/items.cpp c/options.cpp c/port.cpp)
   add_library(boato::c ALIAS boato_c)
-  set_target_properties(boato boato_control boato_engine boato_host boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  set_target_properties(boato boato_control boato_engine boato_host PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  if(BOATO_STORE)
+    set_target_properties(boato_store PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  endif()
   set_target_properties(boato_c PROPERTIES EXPORT_NAME c SOVERSION 1 VERSION 1.0.0)
   target_include_directories(boato_c PRIVATE ${PROJECT_SOURCE_DIR}
     PUBLIC $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

@@ -275,6 +275,18 @@ if(BOATO_BUILD_TESTS)
     core/old_log_test.cpp
     LINK boato_host boato_store PkgConfig::uv
   )
+  # The archive of the host without the libraries of the store, so that the linker finds any use of them.
+  if(TARGET boato_host)
+    add_library(boato_host_alone INTERFACE)
+    target_link_libraries(boato_host_alone INTERFACE
+      $<TARGET_FILE:boato_host> boato Threads::Threads PkgConfig::uv PkgConfig::utf8proc)
+    add_dependencies(boato_host_alone boato_host)
+  endif()
+  boato_test(nostore SHORT
+    host/no_store_test.cpp
+    ../node/host/storage/no_store.cpp
+    LINK boato_host_alone
+  )
   boato_test(store
     store/check_test.cpp
     store/damage_test.cpp

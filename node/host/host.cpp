@@ -186,7 +186,7 @@ void Host::end() {
   engine_->end();
   observers_.reset();
   connectivity_.reset();
-  if (HostStore* store = persistence_->store())
+  if (DiskStore* store = persistence_->store())
     store->close();  // what was accepted is on disk when this returns
   engine_->release();
   records_.reset();

@@ -14,12 +14,19 @@
 namespace boato {
 
 // A node that does not store opens its store for its outbox, or to hand over what that still holds.
-Result<std::unique_ptr<HostStore>> open_own_store(const HostParts& parts, OwnDescription& own) {
-  if (parts.store_folder.empty()) return std::unique_ptr<HostStore>{};
-  auto store = HostStore::open(parts.store_folder, own.self().incarnation.raw(), parts.common->inbox);
+Result<std::unique_ptr<DiskStore>> open_own_store(const HostParts& parts, OwnDescription& own) {
+  if (parts.store_folder.empty()) return std::unique_ptr<DiskStore>{};
+  auto store = open_disk_store(parts.store_folder, own.self().incarnation.raw(), parts.common->inbox);
   if (!store) return store.error();
   const Settings& settings = parts.settings;
-  const bool stores = own.self().role == NodeRole::storage, is_damaged = !(*store)->damage().empty();
+  const bool stores = own.self().role == NodeRole::storage;
+  if (!*store && (stores || settings.outbox))
+    return Error{Errc::bad_config,
+                 "this build of boato has no store (BOATO_STORE=OFF), so it can keep neither replicas nor an "
+                 "outbox on disk: "
+                 "omit the data folder, or set node.storage = false and outbox.enabled = false"};
+  if (!*store) return store;
+  const bool is_damaged = !(*store)->damage().empty();
   const bool has_replicas = !std::ranges::all_of((*store)->state(), OutboxLog::is_one);
   if (settings.leaf && has_replicas)
     return Error{Errc::bad_config, parts.store_folder +
@@ -31,7 +38,7 @@ Result<std::unique_ptr<HostStore>> open_own_store(const HostParts& parts, OwnDes
     parts.common->disk_outbox.enable(settings.core.outbox_bytes_max, settings.core.outbox_drops_oldest);
   }
   if (stores || settings.outbox || is_damaged || !(*store)->state().empty()) return std::move(*store);
-  return std::unique_ptr<HostStore>{};
+  return std::unique_ptr<DiskStore>{};
 }
 
 Result<bool> Persistence::load(Time now, uv_loop_t& loop) {
@@ -66,7 +73,7 @@ Result<bool> Persistence::open_catalog(Time now, uv_loop_t& loop) {
   return remembers_peers;
 }
 
-void Persistence::on_read(const HostStore::Read& read) {
+void Persistence::on_read(const DiskStore::Read& read) {
   if (read.wish.reader == OutboxLog::export_reader && read.wish.to == LinkId{}) {
     for (const auto& [wish, result] : exports_)
       if (wish.topic == read.wish.topic && wish.ranges == read.wish.ranges) *result = read;
@@ -86,7 +93,7 @@ void Persistence::on_read(const HostStore::Read& read) {
 Persistence::PendingRead Persistence::read_outbox(TopicTag topic, const EventId& after) {
   const auto wish = core_.read_outbox(topic, Incarnation{after.incarnation}, Seq{after.seq});
   if (!wish) return nullptr;
-  return exports_.emplace_back(*wish, std::make_shared<std::optional<HostStore::Read>>()).second;
+  return exports_.emplace_back(*wish, std::make_shared<std::optional<DiskStore::Read>>()).second;
 }
 
 bool Persistence::store_state(Time now) {

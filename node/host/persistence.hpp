@@ -6,19 +6,19 @@
 #include "node/host/inspect/healing_watch.hpp"
 #include "node/host/own_description.hpp"
 #include "node/host/storage/catalog_keeper.hpp"
-#include "node/host/storage/host_store.hpp"
+#include "node/host/storage/disk_store.hpp"
 #include "node/host/storage/store_refill.hpp"
 
 namespace boato {
 
 // The store decides some flags of the peer, so it opens before the core exists. Null: the peer needs none.
-Result<std::unique_ptr<HostStore>> open_own_store(const HostParts& parts, OwnDescription& own);
+Result<std::unique_ptr<DiskStore>> open_own_store(const HostParts& parts, OwnDescription& own);
 
 class Persistence final : public StorePort {
  public:
-  using PendingRead = std::shared_ptr<std::optional<HostStore::Read>>;
+  using PendingRead = std::shared_ptr<std::optional<DiskStore::Read>>;
 
-  Persistence(const HostParts& parts, PeerCore& core, HostLog& log, std::unique_ptr<HostStore> store)
+  Persistence(const HostParts& parts, PeerCore& core, HostLog& log, std::unique_ptr<DiskStore> store)
       : parts_{parts}, core_{core}, log_{log}, store_{std::move(store)} {}
 
   // Passes the stored state to the core. True: the catalog names former neighbours.
@@ -30,7 +30,7 @@ class Persistence final : public StorePort {
   void tick(Time now);
   void heal(Time now);
 
-  [[nodiscard]] HostStore* store() const { return store_.get(); }
+  [[nodiscard]] DiskStore* store() const { return store_.get(); }
   [[nodiscard]] const HealingWatch& healing() const { return healing_; }
   [[nodiscard]] StoreStatus store_status() const;
   [[nodiscard]] bool lacks_room() const override { return store_ && store_->lacks_room(); }
@@ -45,12 +45,12 @@ class Persistence final : public StorePort {
 
  private:
   Result<bool> open_catalog(Time now, uv_loop_t& loop);
-  void on_read(const HostStore::Read& read);
+  void on_read(const DiskStore::Read& read);
 
   const HostParts& parts_;
   PeerCore& core_;
   HostLog& log_;
-  std::unique_ptr<HostStore> store_;
+  std::unique_ptr<DiskStore> store_;
   std::optional<StoreRefill> refill_;
   HealingWatch healing_{core_, log_};
   // The reads that read_outbox() has started. A replaced store leaves some without an answer.

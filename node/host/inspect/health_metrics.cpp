@@ -74,7 +74,7 @@ void add_link_gauges(const PeerCore& core, std::vector<Metric>& out) {
 
 }  // namespace
 
-void add_health_metrics(PeerCore& core, const Timings& timings, const HostStore* store,
+void add_health_metrics(PeerCore& core, const Timings& timings, const DiskStore* store,
                         std::vector<TopicView> topics, std::vector<Metric>& out) {
   add_histogram("boato_receipt_seconds", {}, timings.stored.histogram(), out);
   add_histogram("boato_order_receipt_seconds", {}, timings.ordered.histogram(), out);

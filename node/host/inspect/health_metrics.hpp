@@ -5,7 +5,7 @@
 #include <boato/peer.hpp>
 
 #include "node/engine/publish/timings.hpp"
-#include "node/host/storage/host_store.hpp"
+#include "node/host/storage/disk_store.hpp"
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/peer_core.hpp"
 
@@ -14,7 +14,7 @@
 namespace boato {
 
 // `store` may be null.
-void add_health_metrics(PeerCore& core, const Timings& timings, const HostStore* store,
+void add_health_metrics(PeerCore& core, const Timings& timings, const DiskStore* store,
                         std::vector<TopicView> topics, std::vector<Metric>& out);
 
 }  // namespace boato

@@ -59,7 +59,7 @@ void report_device(const DeviceState& device, report::Node& node) {
         {each.topic, each.events, each.bytes, static_cast<std::uint64_t>(each.age.count()), each.obstacle});
 }
 
-report::Store report_store(const HostStore& store) {
+report::Store report_store(const DiskStore& store) {
   const StoreStatus status = store.status();
   const Space space = store.space();
   return {std::string{to_string(status.state)},

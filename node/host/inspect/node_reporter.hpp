@@ -8,7 +8,7 @@
 #include "node/host/inspect/healing_watch.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/node_report.hpp"
-#include "node/host/storage/host_store.hpp"
+#include "node/host/storage/disk_store.hpp"
 
 #include <deque>
 
@@ -18,7 +18,7 @@ class NodeReporter {
  public:
   // All arguments must outlive the reporter. `store` is null if the peer has none.
   NodeReporter(PeerCore& core, const DeviceWatch& device, Network& network, const LocalQueues& queues,
-               const HostStore* store, const HealingWatch& healing,
+               const DiskStore* store, const HealingWatch& healing,
                const HostInspector::CoreCounters& core_counters)
       : core_{core},
         device_{device},
@@ -48,7 +48,7 @@ class NodeReporter {
   const DeviceWatch& device_;
   Network& network_;
   const LocalQueues& queues_;
-  const HostStore* store_;
+  const DiskStore* store_;
   const HealingWatch& healing_;
   bool founds_alone_ = false;
   std::function<TightLimits()> tight_limits_;

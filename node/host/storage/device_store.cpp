@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/storage/device_store.hpp"
 
-#include "node/host/storage/host_store.hpp"
+#include "node/host/storage/disk_store.hpp"
 #include "overlay/core/outbox/outbox_record.hpp"
 
 #include <algorithm>

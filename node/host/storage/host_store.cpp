@@ -20,6 +20,13 @@ constexpr Duration disk_hangs_after = std::chrono::seconds{5};
 
 }  // namespace
 
+Result<std::unique_ptr<DiskStore>> open_disk_store(const std::string& folder, std::uint64_t fresh_incarnation,
+                                                   Inbox& inbox) {
+  auto store = HostStore::open(folder, fresh_incarnation, inbox);
+  if (!store) return store.error();
+  return std::unique_ptr<DiskStore>{std::move(*store)};
+}
+
 Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, std::uint64_t fresh_incarnation,
                                                    Inbox& inbox) {
   std::unique_ptr<HostStore> made{new HostStore{folder, fresh_incarnation, inbox}};

@@ -4,14 +4,8 @@
 // now waits here; the core asks for no more than its own bound. All methods on the loop thread, but open().
 #pragma once
 
-#include <boato/result.hpp>
-#include <boato/storage.hpp>
-
-#include "node/engine/delivery/log.hpp"
-#include "node/loop/inbox.hpp"
+#include "node/host/storage/disk_store.hpp"
 #include "node/store/store.hpp"
-#include "overlay/effects/effects.hpp"
-#include "overlay/replica/stored.hpp"
 
 #include <deque>
 #include <functional>
@@ -22,55 +16,30 @@
 
 namespace boato {
 
-// Reads what the core needs at a start.
-Result<void> read_stored_topics(const std::string& folder, std::vector<StoredTopic>& state);
-
-class HostStore {
+class HostStore final : public DiskStore {
  public:
-  struct Read {
-    ReadWish wish;
-    ReadAnswer answer;  // but for the batches, which are the loop thread's to make:
-    std::vector<std::vector<std::byte>> batches;
-  };
-  // What it calls, on the loop thread.
-  struct Calls {
-    std::function<void(const Persisted&)> persisted;
-    std::function<void()> failed;
-    std::function<void(const Read&)> read;
-  };
-
-  // Opens the store in `folder`, which belongs to this process, if there is one. Errors: bad_config, with
-  // what to do. A damaged store is no error, but stays closed.
+  // See open_disk_store().
   [[nodiscard]] static Result<std::unique_ptr<HostStore>> open(const std::string& folder,
                                                                std::uint64_t fresh_incarnation, Inbox& inbox);
-  // Creates the store if there is none. Returns the process that created it.
-  [[nodiscard]] std::optional<Incarnation> ensure_created();
-  void start(Calls calls) { calls_ = std::move(calls); }
-  // What it held when it was opened.
-  [[nodiscard]] std::vector<StoredTopic>& state() { return state_; }
 
-  void persist(Persist batch);
-  void read(const ReadWish& wish);
-  // Commits what was accepted; answers nothing any more.
-  void close();
-
-  // Not empty: the store must be replaced or rescued.
-  [[nodiscard]] const std::string& damage() const { return damage_; }
-  // The status adds this text to the damage.
-  void set_obstacle(std::string text) { obstacle_ = std::move(text); }
-  // Moves the files of a damaged store to the returned folder. The next write creates an empty store.
-  [[nodiscard]] Result<std::string> set_aside(std::uint64_t fresh_incarnation);
-
-  // Logs changes of the status, and retries a creation that has failed.
-  void tick(Time now, HostLog& log);
-  [[nodiscard]] StoreStatus status() const;
-  [[nodiscard]] Histogram commit_time() const { return store_ ? store_->view().commit_time : Histogram{}; }
-  [[nodiscard]] std::uint64_t file_bytes() const;
-  // The size of the files without the reserve, which holds no data.
-  [[nodiscard]] std::uint64_t data_bytes() const;
-  [[nodiscard]] Space space() const { return space_of(folder_); }
-  // True if the store refuses events, or if less than 256 MiB of further events would make it do so.
-  [[nodiscard]] bool lacks_room() const { return !why_.empty() || (store_ && store_->scarce()); }
+  [[nodiscard]] std::optional<Incarnation> ensure_created() override;
+  void start(Calls calls) override { calls_ = std::move(calls); }
+  [[nodiscard]] std::vector<StoredTopic>& state() override { return state_; }
+  void persist(Persist batch) override;
+  void read(const ReadWish& wish) override;
+  void close() override;
+  [[nodiscard]] const std::string& damage() const override { return damage_; }
+  void set_obstacle(std::string text) override { obstacle_ = std::move(text); }
+  [[nodiscard]] Result<std::string> set_aside(std::uint64_t fresh_incarnation) override;
+  void tick(Time now, HostLog& log) override;
+  [[nodiscard]] StoreStatus status() const override;
+  [[nodiscard]] Histogram commit_time() const override {
+    return store_ ? store_->view().commit_time : Histogram{};
+  }
+  [[nodiscard]] std::uint64_t file_bytes() const override;
+  [[nodiscard]] std::uint64_t data_bytes() const override;
+  [[nodiscard]] Space space() const override { return space_of(folder_); }
+  [[nodiscard]] bool lacks_room() const override { return !why_.empty() || (store_ && store_->scarce()); }
 
  private:
   HostStore(std::string folder, std::uint64_t incarnation, Inbox& inbox)

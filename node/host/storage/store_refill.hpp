@@ -2,7 +2,7 @@
 // Replaces a damaged store by an empty one, when the other replicas have confirmed that they hold everything.
 #pragma once
 
-#include "node/host/storage/host_store.hpp"
+#include "node/host/storage/disk_store.hpp"
 #include "overlay/peer_core.hpp"
 
 #include <string>
@@ -11,7 +11,7 @@ namespace boato {
 
 class StoreRefill {
  public:
-  StoreRefill(PeerCore& core, HostStore& store, HostLog& log, std::string data_dir)
+  StoreRefill(PeerCore& core, DiskStore& store, HostLog& log, std::string data_dir)
       : core_{core}, store_{store}, log_{log}, data_dir_{std::move(data_dir)} {}
 
   // Call it when the core knows the stored declarations. Errors: bad_config, if no other replica can help.
@@ -22,7 +22,7 @@ class StoreRefill {
   [[nodiscard]] std::string advice(const std::string& obstacle) const;
 
   PeerCore& core_;
-  HostStore& store_;
+  DiskStore& store_;
   HostLog& log_;
   const std::string data_dir_;
   Time began_ = never, due_{};
