@@ -22,7 +22,7 @@ LocalServices::~LocalServices() = default;
 void LocalServices::on_notice(Time now, TopicNotice&& notice) {
   // Subscribers get the events of the former contract before they are told of the new one.
   if (notice.kind == TopicNotice::Kind::moved) dispatch_until(now, leading_gaps() + notice.deliveries_before);
-  if (notice.reader != ReaderId{} || notice.kind == TopicNotice::Kind::live)
+  if (notice.reader != ReaderId{})
     pending_.emplace_back(std::move(notice));  // behind the events it speaks of
   else
     dispatch(now, notice);

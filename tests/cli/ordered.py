@@ -234,8 +234,8 @@ class Ordered(LabTest):
         # By number, whatever weaker order is asked for: nothing else says what the beginning is.
         first = self.lab.sub("first", "orders", "--from", "beginning", "--order", "fifo", "--format", "%n %p\\n", "-C", "8")
         first.need(lambda: len(first.lines()) == 4, "the past")
-        again = self.lab.run("sub", "orders", "--from", "beginning", "-C", "1", "-W", "60s")
-        self.need_exit(again, 4, "orders", "this peer already receives", "--join")
+        again = self.lab.run("sub", "orders", "--from", "beginning", "--format", "%n %p\\n", "-C", "4", "-W", "60s")
+        self.assertEqual(again.ok().text, "1 1\n2 2\n3 3\n4 4\n")
         fifo = self.lab.sub("fifo", "orders", "--order", "fifo", "-C", "4")
         some = self.lab.sub("some", "orders", "-w", "n > 6", "--format", "%n %p\\n", "-C", "2")
         for payload in sent[4:]:

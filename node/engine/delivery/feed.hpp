@@ -50,7 +50,7 @@ class Feed {
   // The order that was asked for; none: that of the topic.
   [[nodiscard]] std::optional<Order> order() const {
     if (foresight_) return Order::fifo;  // beside that of the topic
-    return by_number ? std::nullopt : subscription_->order();
+    return subscription_->order();
   }
   [[nodiscard]] bool optimistic() const { return foresight_.has_value(); }
 
@@ -105,8 +105,6 @@ class Feed {
   std::unique_ptr<CompactedHistory>
       compacted;  // if the reader's topic is compacted, its output goes here first
 
-  // Reads a total order from its beginning: only numbers tell what that is, and they give weaker orders too.
-  bool by_number = false;
   bool touched = false;   // something was put in this turn: wake it
   bool received = false;  // events have arrived, perhaps before `ready`
   bool opened = false;    // an exact name: the core has it open

@@ -33,8 +33,8 @@ Error history_reader_error(Errc code, const std::string& name, const TopicRecord
     return {code, "too many subscriptions on this peer are reading the history of " + name};
   if (record && wire::is_total(record->contract.order) && record->contract.durability == Durability::memory)
     return {code, name +
-                      " is kept in memory: it has no durable cursors, and a start at a sequence number or a "
-                      "time needs replicas that are newer than release 0.1.0"};
+                      " is kept in memory: it has no durable cursors, and replicas of release 0.1.0 must be "
+                      "upgraded before they serve its history"};
   return {code, name +
                     " cannot provide the requested history: history and durable subscriptions need "
                     "durability disk; in a uniform topic or a topic with order total, a durable subscription "
@@ -179,9 +179,8 @@ void HistoryFeeds::on_cursor_saved(const Route& route, const TopicNotice& notice
 }
 
 void HistoryFeeds::on_reader_change(const Route& route, const TopicNotice& notice) {
-  // A notice without a reader is for the feed that replays a total order by sequence number.
   const auto subscriber = std::ranges::find_if(route.subscribers, [&](const auto& s) {
-    return s.feed->reader == notice.reader && (notice.reader != ReaderId{} || s.feed->by_number);
+    return s.feed->reader == notice.reader && notice.reader != ReaderId{};
   });
   if (subscriber == route.subscribers.end()) return;
   Status status;

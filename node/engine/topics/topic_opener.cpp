@@ -19,15 +19,6 @@
 namespace boato {
 namespace {
 
-// The core replays a totally ordered in-memory topic by sequence number, without a history reader.
-bool replays_by_sequence_number(const Contract& contract, const SubscriptionState& subscription) {
-  const Start::Kind kind = subscription.options().from.kind();
-  return wire::is_total(contract.order) && contract.durability == Durability::memory &&
-         contract.hold != Hold::checkpoint &&
-         gives(contract.order, subscription.order().value_or(contract.order)) && !subscription.durable() &&
-         (kind == Start::Kind::beginning || kind == Start::Kind::events || kind == Start::Kind::last);
-}
-
 // The peer knows no node that could be a replica, or does not know the topic's domain. It may discover
 // either soon.
 bool is_transient_open_error(Errc code) { return code == Errc::no_quorum || code == Errc::no_such; }
@@ -263,10 +254,6 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
     domain_filter = topic_interest(pending.name, feed.predicate());
     taking.interest = domain_filter->text();
   }
-  feed.by_number = carrier && replays_by_sequence_number(carrier->contract, feed.subscription());
-  taking.from_beginning = feed.by_number;
-  if (const Start& from = feed.subscription().options().from; from.kind() == Start::Kind::events)
-    taking.last = from.value();
   taking.order = feed.order();
   taking.from_first_event = pending.from_first_event;
 
@@ -407,7 +394,7 @@ void TopicOpener::attach_feed(Time now, Feed& feed, TopicTag tag) {
   feed.topic = tag;
   feed.named = record ? record->tag : tag;
   subscriptions_.attach(tag, feed);
-  if (!feed.subscription().reads_past() || feed.by_number || last_values_.start(feed)) return;
+  if (!feed.subscription().reads_past() || last_values_.start(feed)) return;
   if (const auto opened = history_.open_reader(now, route, feed); !opened) {
     Status status;
     status.kind = Status::Kind::topic_refused;
@@ -432,11 +419,6 @@ Error TopicOpener::subscribe_error(Errc code, const SubscriptionState& subscript
   const Order provided = carrier ? carrier->contract.order : Contract{}.order;
   const Order requested = subscription.order().value_or(provided);
   if (!gives(provided, requested)) return order_error(name, provided, requested);
-  if (carrier && replays_by_sequence_number(carrier->contract, subscription))
-    return {code,
-            "this peer already receives " + name +
-                ", and only a peer that does not yet receive a totally ordered in-memory topic can "
-                "replay it: start at sequence number 1, or run this subscription on its own peer (--join)"};
   return open_error(code, name);
 }
 

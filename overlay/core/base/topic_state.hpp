@@ -104,7 +104,7 @@ class TopicState {
   [[nodiscard]] bool takes_all() const { return replica() || leaves; }
   [[nodiscard]] bool wants_events() const { return uses.delivers() || takes_all() || is_channel(); }
   // A total order is delivered from its first number, so this peer's own earlier events are delivered too.
-  [[nodiscard]] bool replays() const { return delivery.total() && multicast.wants_history(); }
+  [[nodiscard]] bool starts_at_first_number() const { return delivery.total() && multicast.wants_history(); }
   // An order channel has everything that was announced before this peer joined.
   [[nodiscard]] bool caught_up() const;
 

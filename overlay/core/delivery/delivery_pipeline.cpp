@@ -150,7 +150,6 @@ void DeliveryPipeline::on_channel_batch(Time now, TopicState& channel, const Arr
   if (arrived.hops > 0) on_position_known(now, topic);  // a repaired batch may be old
   topics_.schedule_sequencer(topic);
   release(now, topic);
-  if (topic.progress.replaying()) start_total_order(now, topic);
   polls_.answer_waiting(topic);
   if (topic.multicast.is_filtered()) topic.ordering->poll.on_announcement(now);
 }
@@ -404,7 +403,7 @@ void DeliveryPipeline::on_position_known(Time now, TopicState& topic) {
   if (topic.ordering->end_position_wait()) notify_ready(now, topic);
 }
 
-// Fixes the first sequence number to deliver: the next one, or an earlier one for a replay.
+// Fixes the first sequence number to deliver: the next one, or 1 if the subscriber is older than the topic.
 void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
   TotalOrder* const total = topic.delivery.total();
   if (!total || !topic.uses.delivers() || total->begun() || !topics_.ready(topic.tag)) return;
@@ -416,10 +415,7 @@ void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
   }
   const std::uint64_t newest = channel.multicast.mark();
   if (topic.multicast.wants_history()) {
-    const std::uint64_t last = topic.progress.replay_length();
-    if (last > 0 && !channel.caught_up()) return;  // the newest sequence number is not known yet
-    if (channel.replica()) replay_stored_numbers(topic);
-    total->begin(last > 0 ? newest - std::min(last, newest) + 1 : 1, 0);
+    total->begin(1, 0);
   } else {
     const std::uint64_t skipped = BOATO_MUTANT(mutant::joiner_starts_late) ? 20 : 0;
     total->begin(newest + 1 + skipped, channel.multicast.mark_generation());
@@ -428,28 +424,6 @@ void DeliveryPipeline::start_total_order(Time now, TopicState& topic) {
       total->expect_log(*generation, peer_.self.wall_us(now));
   }
   release(now, topic);
-}
-
-// A replica reads from its own store the announcements that arrived before the subscription.
-void DeliveryPipeline::replay_stored_numbers(TopicState& topic) {
-  const TopicState& channel = topic.channel();
-  std::vector<EventRef> batches;
-  for (const KeptStream& kept : channel.replication->holder->kept().all()) {
-    SeqRange left{Seq{1}, kept.stored.highest()};
-    for (;; left.first = next(wire::parse_batch(batches.back().bytes())->last())) {
-      batches.clear();
-      if (left.first <= left.last) storage_.memory().read(channel.id, kept.key, left, batches);
-      if (batches.empty()) break;
-      for (const EventRef& bytes : batches) {
-        wire::EventCursor events{wire::parse_batch(bytes.bytes())->events};
-        for (wire::EventView event; events.next(event);) {
-          if (!well_formed_runs(event.payload)) continue;
-          RunReader reader{event.payload};
-          for (NumberedRun run; reader.next(run);) topic.delivery.total()->on_run(run, peer_.fx);
-        }
-      }
-    }
-  }
 }
 
 Shelf DeliveryPipeline::payload_lookup(TopicState& topic) const {
@@ -479,20 +453,9 @@ void DeliveryPipeline::release(Time now, TopicState& topic) {
   }
   if (topic.delivery.gate()) topic.delivery.release(now, payload_lookup(topic), peer_.fx);
   topic.delivery.refill(topic.slot, peer_.cache, peer_.fx);
-  if (topic.progress.replaying()) notify_live(topic);
   if (topic.multicast.is_filtered())
     topic.delivery.each_awaited(
         [&](StreamTag tag, Seq awaited) { topic.multicast.hurry(now, tag, awaited); });
-}
-
-// A replay ends when every event that was committed before it has been delivered.
-void DeliveryPipeline::notify_live(TopicState& topic) {
-  const TotalOrder* const total = topic.delivery.total();
-  const TopicState& channel = topic.channel();
-  if (!total || !total->begun()) return;
-  if (channel.caught_up()) topic.progress.end_replay_at(channel.multicast.mark());
-  if (!topic.progress.finish_replay(total->next_number())) return;
-  peer_.fx.tell({TopicNotice::Kind::live, topic.tag, {}, 0, {}, {}});
 }
 
 }  // namespace boato

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Passes received events, sequence numbers and gaps to a topic's delivery queues, and notifies the
-// application when a subscription is ready or has finished its replay.
+// application when a subscription is ready.
 #pragma once
 
 #include "overlay/core/delivery/history_readers.hpp"
@@ -59,9 +59,7 @@ class DeliveryPipeline {
   void begin_generation(TopicState& topic, std::uint64_t generation);
   void apply_run(TopicState& topic, const NumberedRun& run);
   void start_total_order(Time now, TopicState& topic);
-  void replay_stored_numbers(TopicState& topic);
   void release(Time now, TopicState& topic);
-  void notify_live(TopicState& topic);
   // Tells the subscribers once that repair waits for unreachable peers.
   void report_wait(TopicState& topic);
   void report_gap(Time now, TopicState& topic, const Puller::Lost& lost);

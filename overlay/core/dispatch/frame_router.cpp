@@ -218,7 +218,8 @@ void FrameRouter::to_multicast(Incoming& f) {
     topic->multicast.on(f.now, f.from, m, peer_.fx, [&](const StartPositions::Start& start) {
       if (start.is_owed) return topic->delivery.owe(start.stream, start.upto, peer_.fx);
       const bool own = topic->streams[start.stream].tag() == topic->multicast.own_tag();
-      if (!own || !topic->replays()) topic->delivery.start_at(start.stream, start.upto, peer_.fx);
+      if (!own || !topic->starts_at_first_number())
+        topic->delivery.start_at(start.stream, start.upto, peer_.fx);
     });
     delivery_.apply_skips(f.now, *topic);
     delivery_.notify_ready(f.now, topic->application_topic());

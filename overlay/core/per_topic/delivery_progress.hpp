@@ -6,7 +6,6 @@
 #include "overlay/base/stream_index.hpp"
 
 #include <cstdint>
-#include <optional>
 #include <utility>
 #include <vector>
 
@@ -43,33 +42,12 @@ class DeliveryProgress {
   // The `ready` notice is sent again as soon as the topic is ready.
   void repeat_ready() { ready_sent_ = false; }
 
-  // A replay delivers the `length` newest events of a total order before the live ones. 0 means all events.
-  void start_replay(std::uint64_t length) { replay_ = Replay{length}; }
-  [[nodiscard]] bool replaying() const { return replay_.has_value(); }
-  [[nodiscard]] std::uint64_t replay_length() const { return replay_ ? replay_->length : 0; }
-  // Only the first call of a replay counts, so that live events do not extend the replay.
-  void end_replay_at(std::uint64_t number) {
-    if (!replay_->end) replay_->end = number;
-  }
-  // True: the replay has ended with this call, because all of its events precede `next_number`.
-  bool finish_replay(std::uint64_t next_number) {
-    if (!replay_->end || next_number <= *replay_->end) return false;
-    replay_.reset();
-    return true;
-  }
-
   // True if repair waits for an unreachable peer, and did not at the last call.
   [[nodiscard]] bool begins_to_wait(bool waits) { return !std::exchange(waits_, waits) && waits; }
 
  private:
   bool waits_ = false;
-  struct Replay {
-    std::uint64_t length = 0;
-    std::optional<std::uint64_t> end{};
-  };
-
   std::uint64_t events_ = 0, ready_in_ = 0;
-  std::optional<Replay> replay_;
   std::vector<std::pair<StreamTag, Seq>> lowest_;  // the lowest event of each stream since the subscription
   bool subscribed_ = false;
   bool ready_sent_ = false;

@@ -16,8 +16,6 @@ enum class Use : std::uint8_t { subscribe, publish };
 struct Taking {
   std::string_view interest = "TRUE";  // used if the topic has no local subscriber yet
   std::optional<Order> order{};        // a weaker order than the contract's
-  bool from_beginning = false;         // total order: start at the first retained sequence number
-  std::uint64_t last = 0;              // with from_beginning: replay only this many events
   bool from_first_event = false;       // the subscriber is older than the topic
 };
 

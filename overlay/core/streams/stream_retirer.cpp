@@ -76,7 +76,7 @@ class StreamRetirer::FinishedCheck {
 
   bool operator()(StreamIndex index) {
     const Stream& stream = topic_.streams[index];
-    if (stream.tag() == topic_.multicast.own_tag() || !stream.complete() || topic_.progress.replaying() ||
+    if (stream.tag() == topic_.multicast.own_tag() || !stream.complete() ||
         topic_.multicast.puller().misses(index))
       return false;
     if (topic_.uses.delivers() && topic_.delivery.explain(index, stream.frontier())) return false;

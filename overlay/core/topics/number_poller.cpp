@@ -20,7 +20,7 @@ constexpr Duration poll_answer_within = std::chrono::milliseconds{500},
 bool may_poll(const TopicState& topic) {
   return topic.role.joined() && topic.uses.delivers() && topic.multicast.is_filtered() &&
          topic.channel().multicast.started() && !topic.uses.publishes() && !topic.takes_all() &&
-         topic.readers.empty() && !topic.progress.replaying();
+         topic.readers.empty();
 }
 
 bool holds_events_back(TopicState& topic) {

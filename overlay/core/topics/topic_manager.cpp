@@ -15,10 +15,6 @@ namespace {
 
 constexpr std::size_t closed_contexts_max = 256;
 
-// Only the first local subscriber can replay a total order.
-bool can_replay(const TopicRecord& record, const TopicState* topic) {
-  return wire::is_total(record.contract.order) && (!topic || (topic->ordering && !topic->uses.delivers()));
-}
 }  // namespace
 
 bool TopicManager::is_supported(const Contract& c) {
@@ -79,26 +75,13 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   const TopicRecord& record = **declared;
   if (!record.understood() || !is_supported(record.contract)) return Errc::not_allowed;
   TopicState* topic = topics_.edit(record.tag);
-  if (taking.from_beginning && !can_replay(record, topic)) return Errc::not_allowed;
   if (!topic) topic = &instantiate(now, record);
   const TopicTag tag = topic->tag;
   if (use == Use::subscribe && !topic->uses.delivers()) RosterDriver::reset_interest(*topic, *wanted);
-  if (taking.from_beginning) start_replay(now, *topic, record, taking.last);
   if (taking.from_first_event && !topic->wants_events()) topic->multicast.want_history();
   topic->uses.add(use, taking.order);
   apply_uses(now, *topic);
   return tag;
-}
-
-void TopicManager::start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last) {
-  topic.multicast.want_history();
-  topic.progress.start_replay(last);
-  if (!topic.role.joined() || topic.replica()) return;
-  // A member that already follows the order channel has skipped its early part, so it reopens the channel.
-  channels_.close(topic);
-  channels_.open(now, topic, record);
-  channels_.continue_own_stream(now, topic);
-  channels_.start(now, topic);
 }
 
 bool TopicManager::close(Time now, TopicTag tag, Use use, std::optional<Order> order) {
@@ -218,7 +201,7 @@ void TopicManager::update_delivery(TopicState& topic) {
   if (topic.role.joined() && topic.uses.delivers() != was_subscribed &&
       (topic.takes_all() || was_subscribed)) {
     topic.streams.each([&](StreamIndex index, const Stream&) { topic.delivery.forget(index); });
-    if (!topic.replays())
+    if (!topic.starts_at_first_number())
       topic.streams.each(
           [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.highest(), peer_.fx); });
     topic.progress.repeat_ready();
@@ -240,7 +223,7 @@ void TopicManager::update_role(Time now, TopicState& topic) {
   topic.progress.repeat_ready();  // `ready` means more for a subscriber than for a publisher
   if (!topic.wants_events()) return topic.multicast.stop_receiving();
 
-  if (!topic.replays())  // a replay includes the peer's own earlier events
+  if (!topic.starts_at_first_number())  // That includes the peer's own earlier events.
     topic.streams.each(
         [&](StreamIndex index, const Stream& s) { topic.delivery.start_at(index, s.frontier(), peer_.fx); });
   // Multicast asks for the start positions when the roster is ready.

@@ -70,7 +70,6 @@ class TopicManager {
   void leave_all(Time now);
 
  private:
-  void start_replay(Time now, TopicState& topic, const TopicRecord& record, std::uint64_t last);
   void match_patterns(Time now, const TopicRecord& named, std::optional<Time> arrived = {});
   void update_orders(TopicState& topic);
   void update_delivery(TopicState& topic);
