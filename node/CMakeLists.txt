@@ -244,34 +244,34 @@ set(control_sources
   health/problem.cpp
   health/topic_rules.cpp
   health/views.cpp
-  server/access_requests.cpp
-  server/admin_requests.cpp
-  server/client_connection.cpp
-  server/client_scheduler.cpp
-  server/declaration.cpp
-  server/device_requests.cpp
-  server/domain_contract.cpp
-  server/frame_publisher.cpp
-  server/group_memberships.cpp
-  server/group_requests.cpp
-  server/health_requests.cpp
-  server/hub.cpp
-  server/key_value_requests.cpp
-  server/log_requests.cpp
-  server/node_requests.cpp
-  server/node_status.cpp
-  server/partitions.cpp
-  server/passed_files.cpp
-  server/payload_parts.cpp
-  server/peer_names.cpp
-  server/publish_request.cpp
-  server/queue_requests.cpp
-  server/reply_requests.cpp
-  server/request_schema.cpp
-  server/session.cpp
-  server/topic_lookup.cpp
-  server/transfer_requests.cpp
-  server/worker_pool.cpp
+  server/admin/access_requests.cpp
+  server/admin/admin_requests.cpp
+  server/admin/declaration.cpp
+  server/admin/device_requests.cpp
+  server/admin/health_requests.cpp
+  server/admin/node_requests.cpp
+  server/admin/node_status.cpp
+  server/admin/partitions.cpp
+  server/admin/transfer_requests.cpp
+  server/base/domain_contract.cpp
+  server/base/passed_files.cpp
+  server/base/request_schema.cpp
+  server/base/topic_lookup.cpp
+  server/base/worker_pool.cpp
+  server/hub/group_memberships.cpp
+  server/hub/hub.cpp
+  server/hub/peer_names.cpp
+  server/messaging/frame_publisher.cpp
+  server/messaging/group_requests.cpp
+  server/messaging/key_value_requests.cpp
+  server/messaging/log_requests.cpp
+  server/messaging/payload_parts.cpp
+  server/messaging/publish_request.cpp
+  server/messaging/queue_requests.cpp
+  server/messaging/reply_requests.cpp
+  server/socket/client_connection.cpp
+  server/socket/client_scheduler.cpp
+  server/socket/session.cpp
   util/text.cpp
 )
 
@@ -346,11 +346,11 @@ set(program_sources
   http/metrics_text.cpp
   http/page_login.cpp
   main.cpp
-  server/control_path.cpp
-  server/control_server.cpp
-  server/gateways.cpp
-  server/late_declarations.cpp
-  server/service_notifier.cpp
+  server/process/gateways.cpp
+  server/process/late_declarations.cpp
+  server/process/service_notifier.cpp
+  server/socket/control_path.cpp
+  server/socket/control_server.cpp
   util/log.cpp
   util/signals.cpp
 )
@@ -414,7 +414,7 @@ if(BOATO_BUILD_C OR BOATO_BUILD_NODE)
     PRIVATE boato_warnings PkgConfig::sodium)
   boato_unity(boato_control)
   # Every unit instantiates the JSON library again.
-  boato_unit(boato_control node_server format health util)
+  boato_unit(boato_control node_server server format health util)
   boato_precompile_parts(boato_control <nlohmann/json.hpp> include/boato/peer.hpp)
 endif()
 
@@ -460,7 +460,7 @@ if(BOATO_BUILD_FUZZ AND TARGET boato_program_needs)
   add_library(boato_program STATIC ${program_sources})
   target_link_libraries(boato_program PUBLIC boato_program_needs)
   boato_unity(boato_program)
-  boato_unit(boato_program node_server commands http)
+  boato_unit(boato_program node_server server commands http)
   boato_unit(boato_program node_format config util)
 elseif(TARGET boato_program_needs)
   add_executable(boato_node ${program_sources})

@@ -3,8 +3,8 @@
 
 #include "node/c/handles.hpp"
 #include "node/format/item_json.hpp"
-#include "node/server/request_fields.hpp"
-#include "node/server/request_schema.hpp"
+#include "node/server/base/request_fields.hpp"
+#include "node/server/base/request_schema.hpp"
 #include "node/util/json_parser.hpp"
 #include "node/util/units.hpp"
 

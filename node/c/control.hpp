@@ -2,8 +2,8 @@
 // Serves the control protocol for an embedded peer. Its threads start with the first client. Any thread.
 #pragma once
 
-#include "node/server/client_scheduler.hpp"
-#include "node/server/hub.hpp"
+#include "node/server/hub/hub.hpp"
+#include "node/server/socket/client_scheduler.hpp"
 #include "node/util/file_handle.hpp"
 
 #include <mutex>

@@ -5,7 +5,7 @@
 #include "node/format/item_json.hpp"
 #include "node/format/predicate_report.hpp"
 #include "node/format/report.hpp"
-#include "node/server/control_path.hpp"
+#include "node/server/socket/control_path.hpp"
 #include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/ask.hpp"
 
-#include "node/server/listing_requests.hpp"
+#include "node/server/admin/listing_requests.hpp"
 
 #include <signal.h>
 

@@ -3,9 +3,9 @@
 
 #include "node/format/item_json.hpp"
 #include "node/host/api/administration.hpp"
-#include "node/server/client_connection.hpp"
-#include "node/server/configured_hub.hpp"
-#include "node/server/control_path.hpp"
+#include "node/server/hub/configured_hub.hpp"
+#include "node/server/socket/client_connection.hpp"
+#include "node/server/socket/control_path.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 

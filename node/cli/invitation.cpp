@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/invitation.hpp"
 
-#include "node/server/control_path.hpp"
+#include "node/server/socket/control_path.hpp"
 #include "node/util/json.hpp"
 #include "node/util/text.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <boato/result.hpp>
 
-#include "node/server/ready_set.hpp"
+#include "node/server/base/ready_set.hpp"
 #include "node/util/file_handle.hpp"
 
 #include <sys/types.h>

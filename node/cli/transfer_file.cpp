@@ -2,7 +2,7 @@
 #include "node/cli/transfer_file.hpp"
 
 #include "node/format/item_json.hpp"
-#include "node/server/passed_files.hpp"
+#include "node/server/base/passed_files.hpp"
 
 #include <fcntl.h>
 #include <sys/socket.h>

@@ -6,8 +6,8 @@
 #include "node/gateway/common/users.hpp"
 #include "node/host/api/validation.hpp"
 #include "node/http/http_server.hpp"
-#include "node/server/control_path.hpp"
-#include "node/server/domain_contract.hpp"
+#include "node/server/base/domain_contract.hpp"
+#include "node/server/socket/control_path.hpp"
 #include "node/util/text.hpp"
 
 #include <unistd.h>

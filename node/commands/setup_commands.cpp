@@ -11,7 +11,7 @@
 #include "node/host/base/durable_files.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/net/interfaces.hpp"
-#include "node/server/control_path.hpp"
+#include "node/server/socket/control_path.hpp"
 #include "node/util/file_text.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"

@@ -2,7 +2,7 @@
 #include "node/http/console_api.hpp"
 
 #include "node/health/views.hpp"
-#include "node/server/node_status.hpp"
+#include "node/server/admin/node_status.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/start_text.hpp"
 

@@ -5,7 +5,7 @@
 
 #include "node/http/message_browser.hpp"
 #include "node/http/slow_answer.hpp"
-#include "node/server/hub.hpp"
+#include "node/server/hub/hub.hpp"
 
 namespace boato {
 

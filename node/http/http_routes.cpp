@@ -6,7 +6,7 @@
 #include "node/health/views.hpp"
 #include "node/http/local_client.hpp"
 #include "node/http/metrics_text.hpp"
-#include "node/server/node_status.hpp"
+#include "node/server/admin/node_status.hpp"
 #include "node/util/embedded.hpp"
 #include "node/util/text.hpp"
 

@@ -11,7 +11,7 @@
 #include "node/http/console_api.hpp"
 #include "node/http/http_message.hpp"
 #include "node/http/page_login.hpp"
-#include "node/server/hub.hpp"
+#include "node/server/hub/hub.hpp"
 
 namespace boato {
 

@@ -2,7 +2,7 @@
 // Any bytes as binary frames of the control socket. A real peer takes them as a client's, and the client's
 // decoders take them as a node's. Everything that the peer answers must be a valid line or frame.
 #include "node/host/api/control_frames.hpp"
-#include "node/server/session.hpp"
+#include "node/server/socket/session.hpp"
 #include "tests/fuzz/shared_hub.hpp"
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Any lines as the requests of one client, served by a real peer that has no address. Every answer is one
 // line of JSON with an id, and the peer survives.
-#include "node/server/request_fields.hpp"
-#include "node/server/session.hpp"
+#include "node/server/base/request_fields.hpp"
+#include "node/server/socket/session.hpp"
 #include "node/util/json_parser.hpp"
 #include "tests/fuzz/shared_hub.hpp"
 

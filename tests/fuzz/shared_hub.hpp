@@ -2,7 +2,7 @@
 // The peer that serves the fuzz targets of the control socket. It has no address.
 #pragma once
 
-#include "node/server/configured_hub.hpp"
+#include "node/server/hub/configured_hub.hpp"
 
 #include <cstdlib>
 #include <optional>

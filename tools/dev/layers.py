@@ -66,7 +66,8 @@ FOLDERS = {
                      "directory", "leaves", "outbox", "fleet", "links", "inspect", "dispatch", "."],
     "node/engine": ["base", "delivery", "publish", "access", "topics", "queues", "requests", "keys", ".", "api"],
     "node/host": ["base", "config", "net", "storage", "inspect", ".", "api", "backup"],
-    "node": ["format", "config", "health", "server", "http", "cli", "commands", "."],
+    "node": ["format", "config", "health", "server/base", "server/hub", "server/messaging", "server/admin", "server/socket",
+             "server/process", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "queues", "names", "identity", "campaign", "mutation", "."],
 }
 

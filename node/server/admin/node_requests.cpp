@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/server/admin/node_requests.hpp"
+
+#include <boato/nodes.hpp>
+
+#include "node/format/item_json.hpp"
+#include "node/server/base/request_fields.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+constexpr std::uint64_t node_check_us_max = 60'000'000;
+
+Json node_record_json(const NodeInfo& node) {
+  Json tags = Json::object();
+  for (const auto& [name, value] : node.tags)
+    tags[name] = std::visit([](const auto& tag) { return Json(tag); }, value);
+  return Json{{"t", "node_record"},
+              {"name", node.name},
+              {"id", to_text(node.id)},
+              {"state", to_string(node.state)},
+              {"since_us", node.since.time_since_epoch().count()},
+              {"version", node.version},
+              {"storage", node.stores},
+              {"disk", node.on_disk},
+              {"joining", node.joining},
+              {"old_copy", node.old_copy},
+              {"site", node.site},
+              {"replicas", node.replicas},
+              {"tags", std::move(tags)},
+              {"addresses", node.addresses},
+              {"authority", node.authority ? to_text(*node.authority) : ""},
+              {"key_prints", node.key_prints}};
+}
+
+Result<std::vector<Json>> check_request_answers(const Peer& peer, const Json& request) {
+  const Duration within =
+      request.contains("within_us")
+          ? Duration{static_cast<Duration::rep>(std::min(number_in(request, "within_us"), node_check_us_max))}
+          : std::chrono::seconds{2};
+  const auto risks = check_node(peer, text_in(request, "check"), within);
+  if (!risks) return risks.error();
+  std::vector<Json> items;
+  for (const TopicAtRisk& risk : *risks)
+    items.push_back(Json{{"t", "at_risk"},
+                         {"topic", risk.topic},
+                         {"ready", risk.ready},
+                         {"needed", risk.needed},
+                         {"missing", risk.missing}});
+  return items;
+}
+
+}  // namespace
+
+Result<std::vector<Json>> answer_nodes_request(Hub& hub, const Json& request) {
+  if (request.contains("check")) return check_request_answers(hub.peer(), request);
+  std::vector<Json> items;
+  if (request.contains("forget")) {
+    const auto forgotten = forget_node(hub.peer(), text_in(request, "forget"));
+    if (!forgotten) return forgotten.error();
+    items.push_back(node_record_json(*forgotten));
+    return items;
+  }
+  const auto nodes = list_nodes(hub.peer());
+  if (!nodes) return nodes.error();
+  std::ranges::transform(*nodes, std::back_inserter(items), node_record_json);
+  return items;
+}
+
+}  // namespace boato
