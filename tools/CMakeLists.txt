@@ -70,6 +70,16 @@ set(sim_sources
   sim/names/name_plan.cpp
   sim/names/name_play.cpp
   sim/names/name_process.cpp
+  sim/programs/event_clients.cpp
+  sim/programs/event_oracle.cpp
+  sim/programs/key_client.cpp
+  sim/programs/machine_client.cpp
+  sim/programs/program_plan.cpp
+  sim/programs/program_play.cpp
+  sim/programs/request_client.cpp
+  sim/programs/sim_engine.cpp
+  sim/programs/sim_ports.cpp
+  sim/programs/worker_client.cpp
   sim/queues/queue_feed.cpp
   sim/queues/queue_ledger.cpp
   sim/queues/queue_operator.cpp
@@ -178,9 +188,9 @@ boato_unity(boato_topo)
 boato_unit(boato_topo print topo/print.cpp)
 
 if(sim_sources)
-  add_library(boato_sim STATIC ${sim_sources})
+  add_library(boato_sim STATIC ${sim_sources} $<TARGET_OBJECTS:boato_engine>)
   target_include_directories(boato_sim PUBLIC ${PROJECT_SOURCE_DIR})
-  target_link_libraries(boato_sim PUBLIC boato boato_topo PRIVATE boato_warnings)
+  target_link_libraries(boato_sim PUBLIC boato boato_topo PRIVATE boato_warnings PkgConfig::utf8proc)
   boato_unity(boato_sim)
   boato_unit(boato_sim tools_sim_world sim/cluster sim/monitors)
   boato_unit(boato_sim tools_sim_checkers sim/metrics sim/oracles)

@@ -77,6 +77,20 @@ class Layers(House):
         self.plant("node/host/attic/a.hpp", HEADER)
         self.refused("node/host/attic is not listed", "tools/dev/layers.py")
 
+    def test_refuse_the_world_in_the_engine(self):
+        self.plant("node/engine/e.cpp", SPDX + "#include <mutex>\n")
+        self.passes("tools/dev/layers.py")
+        self.plant("node/host/h.hpp", HEADER)
+        for text, why in (("auto t = std::chrono::steady_clock::now();", "use ClockPort"),
+                          ("std::thread worker;", "threads live in node/host"),
+                          ("void f() { changed.wait_for(lock, time); }", "blocking forms live in node/host"),
+                          ("#include <fstream>", "files live behind StorePort"),
+                          ("#include <uv.h>", "does not belong here"),
+                          ("#include <unistd.h>", "does not belong here"),
+                          ('#include "node/host/h.hpp"', "node/engine may not include node/host")):
+            self.plant("node/engine/e.cpp", SPDX + text + "\n")
+            self.refused(why, "tools/dev/layers.py")
+
     def test_refuse_core_classes_that_call_each_other(self):
         self.plant("overlay/core/low.hpp", HEADER)
         self.plant("overlay/core/high.hpp", HEADER + '#include "overlay/core/low.hpp"\n')

@@ -4,6 +4,7 @@
 #include "tools/sim/campaign/swarm_play.hpp"
 #include "tools/sim/identity/identity_play.hpp"
 #include "tools/sim/identity/identity_site.hpp"
+#include "tools/sim/programs/program_play.hpp"
 #include "tools/sim/runner/run.hpp"
 
 #include <gtest/gtest.h>
@@ -70,6 +71,28 @@ TEST_P(Identity, BreaksNoRule) {
   EXPECT_GT(report.figures.get("deliveries"), 0);
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, Identity, ::testing::Range<std::uint64_t>(1, 25));
+
+Report play_program_world(std::uint64_t seed) {
+  return play_programs(with_programs(swarm_scenario(seed, {.peers_min = 4, .peers_max = 12}), seed),
+                       {.seed = seed});
+}
+
+class Programs : public ::testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(Programs, BreakNoRule) {
+  const Report report = play_program_world(GetParam());
+  ASSERT_TRUE(report.good()) << report.violations.front().what
+                             << "\nreplay: boato-sim swarm --programs --seeds 1 --from " << GetParam();
+  EXPECT_GT(report.figures.get("deliveries"), 0);
+}
+INSTANTIATE_TEST_SUITE_P(Seeds, Programs, ::testing::Range<std::uint64_t>(1, 9));
+
+TEST(ProgramWorld, ASeedReplaysExactly) {
+  const Report first = play_program_world(2), second = play_program_world(2);
+  EXPECT_EQ(first.trace_hash, second.trace_hash);
+  EXPECT_EQ(first.notes, second.notes);
+  EXPECT_NE(first.trace_hash, play_program_world(3).trace_hash);
+}
 
 TEST(Outbox, ThatCannotDrainIsReportedAndCanBeDiscarded) {
   using std::chrono::seconds;

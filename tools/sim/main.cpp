@@ -91,7 +91,7 @@ struct Options {
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
        causal = false, total = false, uniform = false, targets = false, domains = false, sites = false,
        long_faults = false, thin = false, devices = false, mixed = false, introduced = false, large = false,
-       queues = false, names = false, identity = false;
+       queues = false, names = false, identity = false, programs = false;
   std::string at = "20s", format = "svg", topic, journal;
   std::vector<std::string> rows;
   int only = 0;
@@ -186,6 +186,7 @@ int swarm(const Options& o) {
   s.targets = o.targets;
   s.queues = o.queues;
   s.names = o.names;
+  s.programs = o.programs;
   s.identity = o.identity;
   s.outbound = o.outbound;
   s.seeds = o.seeds;
@@ -386,6 +387,8 @@ int main(int argc, char** argv) {
   swarm_command->add_flag("--queues", o.queues, "Work queues take the place of topics (default: 4-12 peers)");
   swarm_command->add_flag("--names", o.names,
                           "Peers create and remove the same topics during partitions (default: 4-12 peers)");
+  swarm_command->add_flag("--programs", o.programs,
+                          "Whole peers run programs on the public API (default: 4-12 peers)");
   swarm_command->add_flag("--identity", o.identity,
                           "Addresses, clocks and data folders repeat, and all servers are replaced");
   swarm_command->add_flag("--uniform", o.uniform,
@@ -475,7 +478,7 @@ int main(int argc, char** argv) {
   }
   if (*mutants_command && mutants_command->count("--seeds") == 0) o.seeds = 500;
   if (*gates_command && gates_command->count("--seeds") == 0) o.seeds = 8;
-  if ((o.queues || o.names) && swarm_command->count("--peers") == 0) o.range = "4-12";
+  if ((o.queues || o.names || o.programs) && swarm_command->count("--peers") == 0) o.range = "4-12";
   std::signal(SIGABRT, on_abort);
   if (*list_command) return list(o);
   if (*run_command) return play(o);

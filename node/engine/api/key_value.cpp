@@ -6,6 +6,7 @@
 #include "node/engine/api/history_items.hpp"
 #include "node/engine/api/name_calls.hpp"
 #include "node/engine/api/subscribing.hpp"
+#include "node/engine/base/mutants.hpp"
 #include "node/engine/keys/key_service.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/units.hpp"
@@ -35,7 +36,7 @@ ApiCall<KeyPoll> poll_replicas(std::shared_ptr<TopicHandle> topic, std::string k
   const Time deadline = deadline_after(peer, within);
   const auto round = peer.engine->keys().ask(*record, std::move(key));
   const KeyVotes& votes = round->votes;
-  const std::size_t quorum = round->replicas.quorum();
+  const std::size_t quorum = BOATO_MUTANT(mutant::one_replica_answers_for_key) ? 1 : round->replicas.quorum();
   const auto can_complete = [&] { return votes.known() + round->awaited >= quorum; };
   // A peer that has just opened the topic is still dialling the replicas.
   co_await calls.until([&] { return can_complete() || round->unlinked == 0; },

@@ -2,6 +2,7 @@
 #include "node/engine/api/partition_router.hpp"
 
 #include "node/engine/api/topic_calls.hpp"
+#include "node/engine/base/mutants.hpp"
 
 namespace boato {
 
@@ -35,7 +36,8 @@ PartitionRouter::Part PartitionRouter::route(std::string_view key, const Publish
   const std::lock_guard lock{mutex_};
   if (key.empty()) key = options.key;
   if (key.empty()) key = options.producer.name.empty() ? own_id_ : options.producer.name;
-  return parts_[parse_count(partition("", key, count()).substr(1)).value_or(0)];
+  const std::uint32_t among = count() - (BOATO_MUTANT(mutant::last_partition_forgotten) ? 1 : 0);
+  return parts_[parse_count(partition("", key, among).substr(1)).value_or(0)];
 }
 
 PartitionRouter::Part PartitionRouter::route(std::span<const BatchEvent> events,

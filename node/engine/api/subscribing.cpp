@@ -24,6 +24,29 @@ ApiCall<void> save_cursor(PeerCommon& peer, const SubscriptionState* subscriptio
   co_return answer->take();
 }
 
+struct SaveAhead {
+  std::uint64_t round = 0;
+  std::shared_ptr<Answer<Result<void>>> answer;
+};
+
+// The save outlasts the call. If each call began another, none would succeed where a round trip takes longer.
+ApiCall<void> save_ahead(PeerCommon& peer, const SubscriptionState* subscription, SaveAhead& save,
+                         std::uint64_t round) {
+  constexpr Duration save_within = std::chrono::minutes{1}, call_within = std::chrono::seconds{1};
+  Engine& engine = *peer.engine;
+  if (std::exchange(save.round, round) != round) {
+    save.answer = std::make_shared<Answer<Result<void>>>();
+    engine.topics().save(engine.now(), subscription, save_within, false, save.answer);
+  }
+  const auto answer = save.answer;
+  const bool in_time =
+      co_await engine.calls().until([&] { return answer->given(); }, engine.now() + call_within);
+  if (!in_time)
+    co_return Error{Errc::timeout, "too few replicas confirmed in time that they stored the cursor"};
+  save.round = 0;
+  co_return answer->take();
+}
+
 // Repeats a step for as long as it answers would_block.
 ApiCall<void> repeat_step(Engine& engine, std::function<Result<void>()> step, Time deadline) {
   constexpr Duration pause = std::chrono::milliseconds{2};
@@ -139,6 +162,9 @@ Result<Subscription> start_subscription(PeerCommon& peer, std::string_view patte
   };
   owner.save = [common, raw = state.get()](Duration within, bool forget) {
     return save_cursor(*common, raw, within, forget);
+  };
+  owner.save_ahead = [common, raw = state.get(), save = std::make_shared<SaveAhead>()](std::uint64_t round) {
+    return save_ahead(*common, raw, *save, round);
   };
   owner.seek = [common, raw = state.get()](Start to, Duration within, std::thread::id caller) {
     return seek_call(*common, *raw, to, within, caller);

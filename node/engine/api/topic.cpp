@@ -287,9 +287,11 @@ Result<Publication> publish(const std::shared_ptr<TopicHandle>& handle, Bytes pa
   if (auto error = reserve_room(*handle->peer, *handle->outbox, size, options, waits))
     return std::move(*error);
   // An event loop publishes a window of events after each commit, and the wait between looks like a low rate.
-  const bool comes_in_bursts = old || (!waits.for_room && wire::is_total(handle->contract().order));
+  // A caller that cannot wait for the loop may be the loop itself.
+  const bool is_queued =
+      old || !waits.for_call || (!waits.for_room && wire::is_total(handle->contract().order));
   if (options.wait_for_slow) handle->outbox->pace();
-  const auto seq = comes_in_bursts ? handle->outbox->add(event) : send_or_queue(*handle, event);
+  const auto seq = is_queued ? handle->outbox->add(event) : send_or_queue(*handle, event);
   if (!seq) {
     handle->peer->outboxes->release(size);
     return Error{seq.error(), handle->name + " is closed for publishing"};

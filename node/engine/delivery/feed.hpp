@@ -20,6 +20,7 @@
 #include "overlay/effects/effects.hpp"
 #include "overlay/stream/stream_key.hpp"
 
+#include <atomic>
 #include <functional>
 #include <map>
 #include <memory>
@@ -31,6 +32,11 @@ namespace boato {
 
 class Feed {
  public:
+  // An order of feeds that does not depend on their addresses, so that a simulated run can be repeated.
+  struct Older {
+    bool operator()(const Feed* a, const Feed* b) const { return a->serial_ < b->serial_; }
+  };
+
   Feed(std::shared_ptr<SubscriptionState> subscription, bool wildcard, DropTable& drops,
        std::optional<EventFilter> filter = {})
       : subscription_{std::move(subscription)},
@@ -153,6 +159,8 @@ class Feed {
   LogReplay& begin_replay(const MissedEvents& like, const std::vector<MissedEvents>& oldest = {});
   void end_replay_if_done(TopicTag tag, const std::string& name);
 
+  inline static std::atomic<std::uint64_t> last_serial_{0};
+  const std::uint64_t serial_ = ++last_serial_;
   std::shared_ptr<SubscriptionState> subscription_;
   const bool wildcard_;
   DropTable& drops_;

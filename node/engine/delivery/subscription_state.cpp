@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/delivery/subscription_state.hpp"
 
+#include "node/engine/base/mutants.hpp"
+
 #include <algorithm>
 #include <chrono>
 
@@ -238,7 +240,7 @@ ApiCall<void> SubscriptionState::commit_ahead() {
   };
   const std::uint64_t round = pending_round();
   if (round == 0) co_return {};
-  auto saved = co_await owner_.save(std::chrono::seconds{1}, false);
+  auto saved = co_await owner_.save_ahead(round);
   const std::lock_guard lock{mutex_};
   if (saved && ahead_ == Ahead::pending && ahead_round_ == round) ahead_ = Ahead::stored;
   co_return saved;
@@ -316,7 +318,7 @@ void SubscriptionState::refuse(const std::string& topic, Error why) {
 }
 
 void SubscriptionState::show() {
-  const bool readable = cancelled_ || (has_items() && !paused_) || closed_ || refused_;
+  const bool readable = cancelled_ || (has_items() && !paused_) || !unsaved_.empty() || closed_ || refused_;
   if (!flag_ || std::exchange(shown_, readable) == readable) return;
   readable ? flag_->raise() : flag_->lower();
 }
@@ -365,6 +367,7 @@ void SubscriptionState::hand_out(Entry& entry) {
     } else {
       handler_(refused(*entry.batch, entry.index));
     }
+    if (BOATO_MUTANT(mutant::pause_repeats_event) && paused_) break;
     ++entry.index;
     --entry.count;
   }
@@ -468,12 +471,12 @@ Result<std::vector<Item>> SubscriptionState::take_items(std::size_t items_max) {
   if (options_.commit == Commit::after) taken_.take_all();  // those of the last call
   if (cancelled_) return Error{Errc::closed, "the subscription is cancelled"};
   if (ahead_ == Ahead::pending) return Errc::would_block;
-  if (std::exchange(ahead_, Ahead::none) == Ahead::stored) return std::exchange(unsaved_, {});
-  std::vector<Item> items;
-  collect(items, items_max);
+  const bool is_stored = std::exchange(ahead_, Ahead::none) == Ahead::stored;
+  std::vector<Item> items = std::exchange(unsaved_, {});
+  if (!is_stored) collect(items, items_max);
   if (items.empty() && refused_ && !has_items()) return *refused_;
   if (items.empty() && closed_ && !has_items()) return peer_closed_error();
-  const bool holds_back = commits_ahead() && !items.empty();
+  const bool holds_back = commits_ahead() && !is_stored && !items.empty();
   if (holds_back) {
     taken_.take_all();
     unsaved_.swap(items);

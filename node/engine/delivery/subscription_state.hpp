@@ -56,6 +56,8 @@ class SubscriptionState final : public ItemSource {
     std::function<ApiCall<void>(Duration, bool forget)> save;
     std::function<ApiCall<void>(Start, Duration, std::thread::id caller)> seek;
     std::function<void()> filled{};  // optional, on the loop thread: poll() has something new
+    // Commit::before: as `save`, for one second. A further call for the same round awaits the same save.
+    std::function<ApiCall<void>(std::uint64_t round)> save_ahead{};
     // Commit::before with a handler: calls commit_ahead() until it succeeds, and then schedules the handler.
     std::function<void()> holds_back{};
   };

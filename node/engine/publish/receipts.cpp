@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/publish/receipts.hpp"
 
+#include "node/engine/base/mutants.hpp"
+
 #include <algorithm>
 
 namespace boato {
@@ -177,7 +179,8 @@ void ReceiptBook::answer_callbacks(Seq first, Seq last) {
   auto at = callbacks_.lower_bound(first.raw());
   while (at != callbacks_.end() && at->first <= last.raw()) {
     auto receipt = answer(Seq{at->first}, at->second.copies);
-    if (!receipt) {
+    if (!receipt ||
+        (BOATO_MUTANT(mutant::last_of_range_gets_no_receipt) && first < last && at->first == last.raw())) {
       ++at;
       continue;
     }

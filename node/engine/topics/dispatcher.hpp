@@ -55,7 +55,7 @@ class Dispatcher {
   void mark_for_wake(Feed& feed);
   void wake();
   // The feeds with a reader that have got items. HistoryFeeds removes those that are at rest.
-  [[nodiscard]] std::set<Feed*>& busy_readers() { return busy_readers_; }
+  [[nodiscard]] std::set<Feed*, Feed::Older>& busy_readers() { return busy_readers_; }
   // Drops all references to a feed that is about to be destroyed.
   void forget(const Feed& feed);
   void forget(TopicTag topic);
@@ -78,7 +78,7 @@ class Dispatcher {
   std::vector<SubscriberIndex::Match> matches_;  // of the current delivery
   std::vector<Feed*> to_wake_;
   std::vector<Feed*> replaying_;
-  std::set<Feed*> busy_readers_;
+  std::set<Feed*, Feed::Older> busy_readers_;
   std::vector<std::shared_ptr<SubscriptionState>> to_schedule_;  // scratch buffer of wake()
   std::vector<std::pair<const Feed*, TopicTag>> reported_mismatches_;
 };

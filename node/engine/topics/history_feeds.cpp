@@ -3,6 +3,7 @@
 
 #include <boato/compaction.hpp>
 
+#include "node/engine/base/mutants.hpp"
 #include "node/util/units.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/peer_core.hpp"
@@ -19,7 +20,8 @@ PastStart history_start_of(const Start& from) {
   switch (from.kind()) {
     case Start::Kind::now: break;
     case Start::Kind::beginning: return {PastKind::beginning, 0, {}};
-    case Start::Kind::number: return {PastKind::number, from.value(), {}};
+    case Start::Kind::number:
+      return {PastKind::number, from.value() + (BOATO_MUTANT(mutant::history_starts_late) ? 1 : 0), {}};
     case Start::Kind::events: return {PastKind::events, from.value(), {}};
     case Start::Kind::time: return {PastKind::time, from.value(), {}};
     case Start::Kind::last: return {PastKind::last, 0, {}};

@@ -6,6 +6,7 @@
 #include "tools/sim/campaign/thin_links.hpp"
 #include "tools/sim/identity/identity_play.hpp"
 #include "tools/sim/names/name_play.hpp"
+#include "tools/sim/programs/program_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
 #include <algorithm>
@@ -63,10 +64,11 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
     if (options.show) std::cout << to_text(plan) << "\n";
     return plan;
   };
-  const Report report = options.identity ? play_identity(shown(draw_identity_plan(seed)), run_options)
-                        : options.queues ? play_queues(shown(with_queues(scenario, seed)), run_options)
-                        : options.names  ? play_names(shown(with_names(scenario, seed)), run_options)
-                                         : Run{shown(scenario), run_options}.finish();
+  const Report report = options.identity   ? play_identity(shown(draw_identity_plan(seed)), run_options)
+                        : options.programs ? play_programs(shown(with_programs(scenario, seed)), run_options)
+                        : options.queues   ? play_queues(shown(with_queues(scenario, seed)), run_options)
+                        : options.names    ? play_names(shown(with_names(scenario, seed)), run_options)
+                                           : Run{shown(scenario), run_options}.finish();
   std::cout.flush();  // a child ends without it
   std::ostringstream out;
   out << (report.good()               ? "-"
@@ -74,7 +76,7 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
                                       : report.violations.front().rule)
       << "\n"
       << static_cast<std::uint64_t>(report.figures.get("deliveries"));
-  if (options.queues || options.names || options.identity)
+  if (options.queues || options.names || options.identity || options.programs)
     for (const auto& [name, count] : report.notes) out << " " << name << " " << count;
   out << "\n";
   if (options.json) {
@@ -114,10 +116,11 @@ std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
   return std::string{"boato-sim swarm"} + (o.disks ? " --disks" : "") + (o.causal ? " --causal" : "") +
          (o.total ? " --total" : "") + (o.uniform ? " --uniform" : "") + (o.targets ? " --targets" : "") +
          (o.domains ? " --domains" : "") + (o.sites ? " --sites" : "") + (o.queues ? " --queues" : "") +
-         (o.names ? " --names" : "") + (o.identity ? " --identity" : "") + (o.thin ? " --thin" : "") +
-         (o.devices ? " --devices" : "") + (o.mixed ? " --mixed" : "") + (o.long_faults ? " --long" : "") +
-         (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
-         std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
+         (o.names ? " --names" : "") + (o.identity ? " --identity" : "") + (o.programs ? " --programs" : "") +
+         (o.thin ? " --thin" : "") + (o.devices ? " --devices" : "") + (o.mixed ? " --mixed" : "") +
+         (o.long_faults ? " --long" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
+         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
+         std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {

@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <utility>
 #include <vector>
 
@@ -50,6 +51,8 @@ class PeerTable {
   [[nodiscard]] const Crypto& crypto() const { return crypto_; }
   [[nodiscard]] const NetworkId& network_id() const { return network_id_; }
   [[nodiscard]] SlabPool& slabs() { return slabs_; }
+  // Keeps the event memory of an engine, which frames and other peers may use after its process has ended.
+  void keep_memory(std::shared_ptr<const void> owner) { memories_.push_back(std::move(owner)); }
   [[nodiscard]] RecordPool& records() { return records_; }
 
  private:
@@ -57,6 +60,7 @@ class PeerTable {
   const Crypto& crypto_;
   NetworkId network_id_;
   SlabPool slabs_;
+  std::vector<std::shared_ptr<const void>> memories_;
   RecordPool records_;
   std::deque<SimPeer> peers_;
   std::vector<std::pair<std::uint64_t, std::uint32_t>> by_ring_place_;  // It is sorted, and keeps lost keys.

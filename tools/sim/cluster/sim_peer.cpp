@@ -63,7 +63,7 @@ void SimPeer::set_address(const Address& address) {
   self_.addresses.push_back(address);
 }
 
-void SimPeer::boot(const WorldOptions& options, SlabPool& slabs, RecordPool& records, Rng& rng) {
+void SimPeer::boot(const WorldOptions& options, Rng& rng) {
   ++process_.start;
   powered_ = true;
   departed_ = false;
@@ -75,11 +75,12 @@ void SimPeer::boot(const WorldOptions& options, SlabPool& slabs, RecordPool& rec
                           ? draw_incarnation(self_.incarnation, clock_.wall_us(), rng.next())
                           : Incarnation{std::max(self_.incarnation.raw() + 1, clock_.wall_us())};
   self_.started_us = clock_.wall_us() - static_cast<std::uint64_t>(uptime.count());
-  core_ = std::make_unique<PeerCore>(options.core, self_, slabs, records, rng.fork("core"));
 }
 
 void SimPeer::halt(bool power_loss) {
-  core_.reset();
+  whole_.reset();
+  bare_core_.reset();
+  core_ = nullptr;
   paused_ = false;
   powered_ = !power_loss;
 }

@@ -9,6 +9,7 @@
 #include "overlay/stream/stream_key.hpp"
 #include "tools/sim/cluster/application.hpp"
 #include "tools/sim/cluster/peer_clock.hpp"
+#include "tools/sim/cluster/whole_peer.hpp"
 #include "tools/sim/cluster/world_options.hpp"
 
 #include <cstdint>
@@ -64,6 +65,8 @@ class SimPeer {
   [[nodiscard]] PeerCore& core() const { return *core_; }
   // Null if the peer runs the world's own workload.
   [[nodiscard]] Application* application() const { return application_.get(); }
+  // Null if the process is a bare core.
+  [[nodiscard]] WholePeer* whole() const { return whole_.get(); }
 
   void generate_key(Rng rng);
   void make_storage_node();
@@ -78,8 +81,16 @@ class SimPeer {
   void add_outbox();
   void set_attribute(const Attribute& attribute);
 
-  // Creates the core of a new process. The caller starts it.
-  void boot(const WorldOptions& options, SlabPool& slabs, RecordPool& records, Rng& rng);
+  // Prepares a new process. The caller then passes it to one of the forms of run(), and starts its core.
+  void boot(const WorldOptions& options, Rng& rng);
+  void run(std::unique_ptr<PeerCore> core) {
+    bare_core_ = std::move(core);
+    core_ = bare_core_.get();
+  }
+  void run(std::unique_ptr<WholePeer> whole) {
+    whole_ = std::move(whole);
+    core_ = &whole_->core();
+  }
   void set_application(std::unique_ptr<Application> application) { application_ = std::move(application); }
   void set_paused(Time now, bool paused) {
     paused_ = paused;
@@ -99,7 +110,9 @@ class SimPeer {
   std::string name_;
   std::vector<std::byte> attributes_;
   PeerClock clock_;
-  std::unique_ptr<PeerCore> core_;
+  PeerCore* core_ = nullptr;  // It belongs to one of the next two.
+  std::unique_ptr<PeerCore> bare_core_;
+  std::unique_ptr<WholePeer> whole_;
   std::unique_ptr<Application> application_;  // It refers to the core, so it is destroyed first.
   Time paused_at_{}, resumed_at_{};
   bool paused_ = false, departed_ = false, powered_ = false;

@@ -39,6 +39,7 @@ class Disk {
   // Returns the process that created the store. That is `opener` for a new or wiped disk.
   Incarnation open(Incarnation opener) { return *(made_by_ = made_by_.value_or(opener)); }
 
+  [[nodiscard]] bool full() const { return full_; }
   void set_full(bool full) { full_ = full; }
   void set_slow(bool slow) { slow_ = slow; }
   [[nodiscard]] bool slow() const { return slow_; }

@@ -5,6 +5,7 @@
 #include "tools/sim/campaign/crew.hpp"
 #include "tools/sim/identity/identity_play.hpp"
 #include "tools/sim/names/name_play.hpp"
+#include "tools/sim/programs/program_play.hpp"
 #include "tools/sim/queues/queue_play.hpp"
 
 #include <algorithm>
@@ -23,6 +24,7 @@ constexpr std::uint32_t peers_min = 16, peers_max = 32;
 constexpr std::string_view queue_scene_name = "queues";       // This scene is a QueuePlan and has no file.
 constexpr std::string_view name_scene_name = "names";         // This one is drawn by with_names.
 constexpr std::string_view identity_scene_name = "identity";  // This one is drawn by draw_identity_plan.
+constexpr std::string_view program_scene_name = "programs";   // This one is drawn by with_programs.
 
 // What a child returns: the judge in the first line, its words in the second; nothing if all was well.
 std::string judge(const PlantedFault& fault, const std::optional<Scenario>& scene, std::uint64_t seed) {
@@ -35,6 +37,8 @@ std::string judge(const PlantedFault& fault, const std::optional<Scenario>& scen
   const Report report =
       fault.scene == queue_scene_name      ? play_queues(queue_scene(), options)
       : fault.scene == identity_scene_name ? play_identity(draw_identity_plan(seed), options)
+      : fault.scene == program_scene_name
+          ? play_programs(with_programs(draw_scenario(seed, 4, 12), seed), options)
       : fault.scene == name_scene_name
           ? play_names(with_names(draw_scenario(seed, 4, 12), seed), options)
           : Run{scene ? *scene : draw_scenario(seed, peers_min, peers_max), options}.finish();
@@ -195,6 +199,11 @@ const std::vector<PlantedFault>& planted_faults() {
       {2005, "identity", "a remembered address leads to strangers", "identity", 2},
       {2006, "identity", "a reader ignores a stream's predecessor", "identity", 5},
       {2007, "identity", "a stream gets no numbers after 16 later ones", "identity", 5},
+      {2101, "engine", "the last event of a range gets no receipt", "programs", 1},
+      {2102, "engine", "a history starts one number late", "programs", 1},
+      {2103, "engine", "a pause repeats the event that has caused it", "programs", 1},
+      {2104, "engine", "one replica's answer is enough for a key", "programs", 12},
+      {2105, "engine", "a publisher forgets the last partition", "programs", 1},
   };
   return faults;
 }
@@ -205,7 +214,7 @@ FaultVerdict hunt(const PlantedFault& fault, const std::string& scenario_folder,
   // The parent loads the scenario, because the failure of a child counts as a caught fault.
   std::optional<Scenario> scene;
   if (!fault.scene.empty() && fault.scene != queue_scene_name && fault.scene != name_scene_name &&
-      fault.scene != identity_scene_name) {
+      fault.scene != identity_scene_name && fault.scene != program_scene_name) {
     ScenarioError error;
     scene = load_scenario(scenario_folder + "/mutants/" + std::string{fault.scene} + ".sim", {}, error);
     verdict.error = error.text;

@@ -48,7 +48,13 @@ void Lifecycle::put_back(std::uint32_t index, const Image& image) {
 void Lifecycle::start(std::uint32_t index) {
   SimPeer& peer = cluster_.peers[index];
   if (peer.up()) return;
-  peer.boot(cluster_.options, cluster_.peers.slabs(), cluster_.peers.records(), cluster_.rng);
+  peer.boot(cluster_.options, cluster_.rng);
+  const Rng rng = cluster_.rng.fork("core");
+  if (engine_factory_)
+    peer.run(engine_factory_(stepper_.targets(), peer, rng));
+  else
+    peer.run(std::make_unique<PeerCore>(cluster_.options.core, peer.self(), cluster_.peers.slabs(),
+                                        cluster_.peers.records(), rng));
   stepper_.clear_timer(peer);
   monitors_.failures().on_start(peer);
   if (cluster_.options.core.access.authority)
@@ -61,6 +67,7 @@ void Lifecycle::start(std::uint32_t index) {
   cluster_.trace.log(index, "starts");
   seeds_.reset(peer);
   peer.core().start(peer.now(), seeds_.of(peer));
+  if (peer.whole()) peer.whole()->start();
   clients_.on_start(peer);
   history_.on_start(peer);
   stepper_.finish_step(peer);
@@ -93,7 +100,10 @@ void Lifecycle::leave(std::uint32_t index) {
   peer.begin_leaving();
   checkers_.on_leave(peer);
   if (peer.application()) peer.application()->finish(peer.now());
-  peer.core().leave(peer.now());
+  if (peer.whole())
+    peer.whole()->begin_close(leaving_time);
+  else
+    peer.core().leave(peer.now());
   stepper_.finish_step(peer);
   cluster_.scheduler.after(leaving_time, [this, process = peer.process()] {
     if (!cluster_.peers.up(process)) return;

@@ -17,6 +17,7 @@ namespace boato::sim {
 class Lifecycle {
  public:
   using ApplicationFactory = std::function<std::unique_ptr<Application>(std::uint32_t peer)>;
+  using EngineFactory = std::function<std::unique_ptr<WholePeer>(const EffectTargets&, const SimPeer&, Rng)>;
 
   Lifecycle(Cluster& cluster, Checkers& checkers, Monitors& monitors, Stepper& stepper, NetworkInput& input,
             TopicClients& clients, HistoryClients& history)
@@ -30,6 +31,8 @@ class Lifecycle {
 
   // Every process that starts from now on runs its own application. The world must have no topics.
   void set_application_factory(ApplicationFactory factory) { application_factory_ = std::move(factory); }
+  // The same with an engine in place of the bare core.
+  void set_engine_factory(EngineFactory factory) { engine_factory_ = std::move(factory); }
 
   // The new peer is down.
   std::uint32_t add_peer();
@@ -73,6 +76,7 @@ class Lifecycle {
   HistoryClients& history_;
   SeedLists seeds_{cluster_};
   ApplicationFactory application_factory_;
+  EngineFactory engine_factory_;
 };
 
 }  // namespace boato::sim

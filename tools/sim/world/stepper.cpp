@@ -16,6 +16,7 @@ constexpr Duration spinning_timer_delay = std::chrono::milliseconds{10};
 constexpr std::uint32_t peers_that_fit_cache = 200;
 
 Time process_deadline(const SimPeer& peer) {
+  if (const WholePeer* whole = peer.whole()) return whole->next_deadline();
   return std::min(peer.core().next_deadline(),
                   peer.application() ? peer.application()->next_deadline() : never);
 }
@@ -40,7 +41,10 @@ void Stepper::drain(const SimPeer& peer) {
 }
 
 void Stepper::finish_step(const SimPeer& peer) {
-  drain(peer);
+  if (WholePeer* whole = peer.whole())
+    whole->step();
+  else
+    drain(peer);
   if (Application* application = peer.application();
       application && application->next_deadline() <= peer.now()) {
     application->run(peer.now());
@@ -68,7 +72,7 @@ void Stepper::on_timer(const SimPeer& peer) {
         "repeatedly sets a timer for the same instant (" + overdue_module(peer.core(), local) + ")");
     return plan_wake(peer, now + spinning_timer_delay);
   }
-  if (peer.core().next_deadline() <= local) peer.core().on_deadline(local);
+  if (!peer.whole() && peer.core().next_deadline() <= local) peer.core().on_deadline(local);
   finish_step(peer);
 }
 

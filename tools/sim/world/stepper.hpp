@@ -19,6 +19,7 @@ class Stepper {
   // the timer.
   void finish_step(const SimPeer& peer);
 
+  [[nodiscard]] const EffectTargets& targets() const { return targets_; }
   void on_timer(const SimPeer& peer);
   // Plans a wake-up at the peer's next deadline, unless an earlier one is planned.
   void set_timer(const SimPeer& peer);

@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/programs/event_clients.hpp"
+
+#include "node/engine/api/name_calls.hpp"
+#include "node/engine/delivery/item_source.hpp"
+#include "tools/sim/programs/sim_ports.hpp"
+
+namespace boato::sim {
+
+ApiCall<Topic> declare_event_topic(PeerCommon& peer, const EventTopicSpec& spec) {
+  if (spec.partitions == 0)
+    return open_name_call(peer, std::string{spec.name}, spec.contract(), Client::patience);
+  return declare_partitions_call(peer, std::string{spec.name}, spec.partitions, spec.contract(),
+                                 Client::patience);
+}
+
+Async<> EventPublisher::run() {
+  const auto declare = [this] { return declare_event_topic(peer_, spec_); };
+  const Topic topic = co_await insist<Topic>("declare a topic", declare);
+  while (stage_.is_working()) {
+    for (std::uint64_t left = rng_.chance(0.2) ? 1 + rng_.below(8) : 1; left > 0; --left) publish(topic);
+    co_await rest(2);
+  }
+}
+
+void EventPublisher::publish(const Topic& topic) {
+  const std::uint64_t event = oracle_.next_event();
+  const std::string payload = std::to_string(event), key = EventOracle::key_of(event);
+  PublishOptions options{.attributes = {{"rest", EventOracle::rest_of(event)}}, .key = key};
+  options.on_receipt = [&oracle = oracle_, event](const Result<Receipt>& receipt) {
+    oracle.on_receipt(event, receipt);
+  };
+  const auto sent = TopicAccess::publish(topic, bytes(payload), options);
+  if (sent) {
+    stage_.log(process_, "publishes event " + payload);
+    return oracle_.on_published(process_, spec_, *sent);
+  }
+  stage_.count("refusals");
+  if (stage_.is_calm())
+    stage_.violation("resume", who() + " cannot publish in " + topic.name() + ": " + sent.error().detail);
+}
+
+EventSubscriber::EventSubscriber(const Context& context, EventOracle& oracle, const std::string& name,
+                                 Rng habits)
+    : Client{context}, oracle_{oracle} {
+  if (habits.chance(0.85)) wanted_.topic = &event_topics.at(habits.below(event_topics.size()));
+  wanted_.is_filtered = habits.chance(0.3);
+  is_polled_ = habits.chance(0.3);
+  is_slow_ = habits.chance(0.3);
+  if (wanted_.is_filtered) options_.where = event_filter;
+  if (is_slow_) options_.queue_bytes_max = 600;
+  wanted_.label = name + " (" + std::string{wanted_.topic ? wanted_.topic->name : all_event_topics} +
+                  (wanted_.is_filtered ? ", filtered" : "") + (is_polled_ ? ", polled" : "") +
+                  (is_slow_ ? ", slow" : "");
+  if (wanted_.topic && wanted_.topic->durability == Durability::disk) choose_start(name, habits);
+  if (options_.durable.empty()) wanted_.label += ", process " + std::to_string(process_.start);
+  wanted_.label += ')';
+}
+
+void EventSubscriber::choose_start(const std::string& name, Rng& habits) {
+  if (habits.chance(0.3)) return;
+  wanted_.first_number = 1;
+  options_.from = Start::beginning();
+  if (wanted_.topic->order == Order::total && habits.chance(0.4)) {
+    wanted_.first_number = 2 + habits.below(10);
+    options_.from = Start::number(*wanted_.first_number);
+  }
+  wanted_.label += ", from " + std::to_string(*wanted_.first_number);
+  if (habits.chance(0.5)) return;
+  options_.durable = name;
+  options_.commit = habits.chance(0.3) ? Commit::before : Commit::after;
+  wanted_.may_repeat = options_.commit == Commit::after;
+  wanted_.may_skip = options_.commit == Commit::before;
+  wanted_.label += wanted_.may_skip ? ", at most once" : ", at least once";
+}
+
+Async<> EventSubscriber::run() {
+  for (const EventTopicSpec& spec : event_topics) {
+    const auto declare = [&] { return declare_event_topic(peer_, spec); };
+    if (!wanted_.topic || wanted_.topic == &spec) co_await insist<Topic>("declare a topic", declare);
+  }
+  co_await rest(10);
+  reading_ = &oracle_.begin_reading(process_, wanted_);
+  const auto subscribe = [this] {
+    std::function<void(const Item&)> handler;
+    if (!is_polled_) handler = [this](const Item& item) { on_item(item); };
+    return subscribe_name_call(peer_, std::string{wanted_.topic ? wanted_.topic->name : all_event_topics},
+                               options_, handler);
+  };
+  subscription_ = co_await insist<Subscription>("subscribe", subscribe);
+  if (is_polled_) co_await poll();
+  while (is_slow_ && stage_.is_working()) {
+    co_await rest(5);
+    subscription_.resume();
+  }
+}
+
+void EventSubscriber::on_item(const Item& item) {
+  oracle_.on_item(*reading_, item);
+  if (is_slow_ && stage_.is_working() && rng_.chance(0.2)) subscription_.pause();
+}
+
+Async<> EventSubscriber::poll() {
+  ItemSource& source = *SubscriptionAccess::source(subscription_);
+  const auto flag = std::dynamic_pointer_cast<SimFlag>(source.flag());
+  PendingCalls& calls = peer_.engine->calls();
+  for (;;) {
+    co_await calls.sleep_until(peer_.engine->now());
+    co_await calls.until([&] { return flag->is_up(); });
+    const auto items = source.take_items(1 + rng_.below(8));
+    if (!items && items.error().code != Errc::would_block)
+      co_return stage_.violation("resume", wanted_.label + " ends: " + items.error().detail);
+    if (!items) {
+      const auto stored = co_await source.commit_ahead();
+      if (!stored) stage_.log(process_, wanted_.label + " cannot commit: " + stored.error().detail);
+      if (!stored) co_await rest();
+      continue;
+    }
+    for (const Item& item : *items) oracle_.on_item(*reading_, item);
+    if (is_slow_ && stage_.is_working() && rng_.chance(0.3)) co_await rest(5);
+  }
+}
+
+}  // namespace boato::sim

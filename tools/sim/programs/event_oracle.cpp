@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/programs/event_oracle.hpp"
+
+#include "tools/sim/programs/client.hpp"
+
+#include <algorithm>
+
+namespace boato::sim {
+
+std::string EventOracle::name_of(std::uint64_t event) const {
+  const Published& published = events_[event - 1];
+  return "event " + std::to_string(event) + " (" + published.topic + ", seq " +
+         std::to_string(published.id.seq) + " of peer " + std::to_string(published.process.peer) +
+         ", number " + std::to_string(published.number) + ")";
+}
+
+void EventOracle::on_published(ProcessId process, const EventTopicSpec& topic,
+                               const boato::Publication& publication) {
+  const std::uint64_t event = next_event();
+  events_.push_back({process, &topic, std::string{publication.topic()}, publication.id(), stage_.now()});
+  if (topic.partitions > 0 && publication.topic() != partition(topic.name, key_of(event), topic.partitions))
+    stage_.violation("partition", name_of(event) + " is not in the partition of its key");
+}
+
+void EventOracle::on_receipt(std::uint64_t event, const Result<Receipt>& receipt) {
+  Published& published = events_.at(event - 1);
+  if (std::exchange(published.is_answered, true))
+    stage_.violation("receipt", name_of(event) + " is answered twice");
+  stage_.count(receipt ? "receipts" : "unknown_outcomes");
+  if (!receipt) return;
+  if (receipt->id != published.id)
+    stage_.violation("receipt", name_of(event) + " gets the receipt of another event");
+  published.acknowledged_at = stage_.now();
+  if (published.spec->order == Order::total) note_number(event, receipt->number);
+}
+
+void EventOracle::note_number(std::uint64_t event, std::uint64_t number) {
+  Published& published = events_[event - 1];
+  const std::uint64_t holder = by_number_.try_emplace({published.topic, number}, event).first->second;
+  if (holder != event || number == 0 || (published.number != 0 && published.number != number))
+    stage_.violation(
+        "receipt", name_of(event) + " gets the number " + std::to_string(number) + " of " + name_of(holder));
+  published.number = number;
+}
+
+std::vector<std::uint64_t> EventOracle::acknowledged_in(const EventTopicSpec& topic) const {
+  std::vector<std::uint64_t> found;
+  for (std::uint64_t event = 1; event < next_event(); ++event)
+    if (events_[event - 1].spec == &topic && events_[event - 1].acknowledged_at != never)
+      found.push_back(event);
+  return found;
+}
+
+Subscribed& EventOracle::begin_reading(ProcessId process, Subscribed wanted) {
+  const std::string label = wanted.label;
+  Subscribed& reading = readings_.try_emplace(label, std::move(wanted)).first->second;
+  reading.process = process;
+  reading.recent.clear();
+  reading.last_seq.clear();
+  reading.last_number.clear();
+  return reading;
+}
+
+void EventOracle::on_item(Subscribed& reading, const Item& item) {
+  if (const auto* event = std::get_if<Event>(&item)) return on_event(reading, *event);
+  if (const auto* gap = std::get_if<Gap>(&item)) {
+    stage_.count(gap->between ? "gaps_with_a_period" : "gaps");
+    stage_.log(reading.process, reading.label + " gets a gap in " + gap->topic);
+    reading.gaps.emplace_back(stage_.now(), *gap);
+  }
+  const auto* status = std::get_if<Status>(&item);
+  if (!status) return;
+  stage_.log(reading.process, reading.label + " gets " + std::string{to_string(status->kind)} + " " +
+                                  status->topic + " " + status->detail);
+  if (status->kind == Status::Kind::lagging) stage_.count("lags");
+  if (status->kind == Status::Kind::ready) reading.ready_at.try_emplace(status->topic, stage_.now());
+}
+
+void EventOracle::on_event(Subscribed& reading, const Event& event) {
+  stage_.count("deliveries");
+  const std::uint64_t index = number_in(event.text());
+  if (index == 0 || index >= next_event() || events_[index - 1].id != event.id() ||
+      events_[index - 1].topic != event.topic())
+    return stage_.violation("receipt", reading.label + " gets an event that nobody has published like this");
+  const auto complain = [&](const char* rule, const char* how) {
+    stage_.violation(rule, reading.label + " gets " + name_of(index) + how);
+  };
+  stage_.log(reading.process, reading.label + " gets event " + std::to_string(index));
+  const bool is_known = !reading.events.insert(index).second;
+  if (!reading.recent.insert(index).second || (is_known && !reading.may_repeat))
+    return complain("repeat", " again");
+  if (reading.is_filtered && rest_of(index) != 0) complain("filter", ", which its filter does not take");
+  const std::string topic{event.topic()};
+  if (std::exchange(reading.last_seq[{topic, event.id().publisher, event.id().incarnation}], event.id().seq) >
+      event.id().seq)
+    complain("order", " after a later one of its stream");
+  if (events_[index - 1].spec->order != Order::total) return;
+  note_number(index, event.number());
+  if (std::exchange(reading.last_number[topic], event.number()) > event.number())
+    complain("order", " after a higher number");
+  if (event.number() < reading.first_number.value_or(0)) complain("start", " before its start");
+}
+
+bool EventOracle::is_owed(const Subscribed& reading, std::uint64_t event) const {
+  const Published& published = events_[event - 1];
+  if (published.acknowledged_at == never || (reading.topic && reading.topic != published.spec) ||
+      (reading.is_filtered && rest_of(event) != 0))
+    return false;
+  // "The publisher crashes after `stored`: delivered if a peer that holds it survives."
+  if (published.spec->durability == Durability::memory && !stage_.is_up(published.process)) return false;
+  if (!reading.first_number) {
+    const auto ready = reading.ready_at.find(reading.topic ? reading.topic->name : published.topic);
+    return ready == reading.ready_at.end() ? published.at > stage_.plan().healed() + std::chrono::minutes{1}
+                                           : published.at > ready->second;
+  }
+  return published.spec->order != Order::total || published.number >= *reading.first_number;
+}
+
+void EventOracle::check_missing(const Subscribed& reading, std::uint64_t event) {
+  const Published& published = events_[event - 1];
+  const auto names_it = [&](const std::pair<Time, Gap>& told) {
+    const Gap& gap = told.second;
+    const std::uint64_t place = gap.stream ? published.id.seq : published.number;
+    return gap.topic == published.topic && place >= gap.first && place <= gap.last &&
+           (!gap.stream || (gap.stream->publisher == published.id.publisher &&
+                            gap.stream->incarnation == published.id.incarnation));
+  };
+  const auto may_mean_it = [&](const std::pair<Time, Gap>& told) {
+    return told.second.between && told.first >= published.at &&
+           (told.second.topic == published.topic || told.second.topic == all_event_topics);
+  };
+  if (std::ranges::any_of(reading.gaps, names_it)) {
+    if (published.spec->durability == Durability::disk)
+      stage_.violation("loss", reading.label + " gets a gap for " + name_of(event));
+  } else if (std::ranges::any_of(reading.gaps, may_mean_it)) {
+    // "The gap then gives a period in which an unknown number of events, perhaps none, were missed."
+    stage_.excuse("gap_with_a_period");
+  } else {
+    stage_.violation("missed", reading.label + " gets neither " + name_of(event) + " nor a gap");
+  }
+}
+
+void EventOracle::check_end() {
+  for (std::uint64_t event = 1; event < next_event(); ++event)
+    if (!events_[event - 1].is_answered && stage_.is_up(events_[event - 1].process))
+      stage_.violation("receipt", name_of(event) + " is never answered");
+  for (const auto& [label, reading] : readings_) {
+    if (!stage_.is_up(reading.process) || (reading.may_skip && reading.process.start > 1)) continue;
+    if (reading.ready_at.empty()) stage_.violation("resume", label + " never becomes ready");
+    for (std::uint64_t event = 1; event < next_event(); ++event)
+      if (is_owed(reading, event) && !reading.events.contains(event)) check_missing(reading, event);
+  }
+}
+
+}  // namespace boato::sim

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+// Judges what publishers and subscribers are told. It never asks a peer for its state. Its rules:
+//   receipt    A process that lives gets one answer for each event. Two events never have one number.
+//   partition  An event is in the partition of its key.
+//   repeat     A subscription gets no event twice. With Commit::before, nor does a later one of its cursor.
+//   order      It gets each stream in order, and a total order by rising numbers.
+//   filter     It gets only events that its filter takes.
+//   start      It gets no event below the number at which it has asked to start.
+//   missed     It gets every acknowledged event that it is owed, or a gap for it.
+//   loss       No acknowledged event of a disk topic becomes a gap, because these worlds lose no disk.
+#pragma once
+
+#include <boato/event.hpp>
+#include <boato/topic.hpp>
+
+#include "tools/sim/programs/stage.hpp"
+
+#include <deque>
+#include <map>
+#include <set>
+
+namespace boato::sim {
+
+struct EventTopicSpec {
+  std::string_view name;
+  Order order = Order::fifo;
+  Durability durability = Durability::disk;
+  std::uint32_t partitions = 0;
+
+  [[nodiscard]] Contract contract() const { return {.order = order, .durability = durability}; }
+};
+inline constexpr std::array<EventTopicSpec, 4> event_topics{
+    {{"log/fifo"},
+     {"log/total", Order::total},
+     {"log/parts", Order::total, Durability::disk, 3},
+     {"log/memory", Order::fifo, Durability::memory}}};
+inline constexpr std::string_view all_event_topics = "log/#", event_filter = "rest = 0";
+
+// What one subscription has asked for and has got. A durable one keeps it across its processes.
+struct Subscribed {
+  std::string label;
+  const EventTopicSpec* topic = nullptr;  // Null: all of them.
+  bool is_filtered = false;
+  bool may_repeat = false;                      // across processes
+  bool may_skip = false;                        // the same
+  std::optional<std::uint64_t> first_number{};  // It reads the history from here. Empty: it starts now.
+
+  ProcessId process{};
+  std::map<std::string, Time, std::less<>> ready_at{};  // by topic; a pattern has one for each
+  std::set<std::uint64_t> events{};
+  std::vector<std::pair<Time, Gap>> gaps{};
+  // The rest is of the present process.
+  std::set<std::uint64_t> recent{};
+  std::map<std::tuple<std::string, PeerId, std::uint64_t>, std::uint64_t> last_seq{};
+  std::map<std::string, std::uint64_t> last_number{};
+};
+
+class EventOracle {
+ public:
+  explicit EventOracle(Stage& stage) : stage_{stage} {}
+
+  // Events have the numbers from 1 on as their payloads.
+  [[nodiscard]] std::uint64_t next_event() const { return events_.size() + 1; }
+  [[nodiscard]] static std::string key_of(std::uint64_t event) { return "k" + std::to_string(event % 7); }
+  [[nodiscard]] static std::int64_t rest_of(std::uint64_t event) {
+    return static_cast<std::int64_t>(event % 3);
+  }
+  void on_published(ProcessId process, const EventTopicSpec& topic, const boato::Publication& publication);
+  void on_receipt(std::uint64_t event, const Result<Receipt>& receipt);
+  [[nodiscard]] std::vector<std::uint64_t> acknowledged_in(const EventTopicSpec& topic) const;
+
+  // A reading with the label of an earlier one continues that one.
+  Subscribed& begin_reading(ProcessId process, Subscribed wanted);
+  void on_item(Subscribed& reading, const Item& item);
+  void check_end();
+
+ private:
+  struct Published {
+    ProcessId process;
+    const EventTopicSpec* spec = nullptr;
+    std::string topic;  // It may be a partition.
+    EventId id;
+    Time at;
+    bool is_answered = false;
+    Time acknowledged_at = never;
+    std::uint64_t number = 0;
+  };
+
+  void on_event(Subscribed& reading, const Event& event);
+  void note_number(std::uint64_t event, std::uint64_t number);
+  [[nodiscard]] bool is_owed(const Subscribed& reading, std::uint64_t event) const;
+  void check_missing(const Subscribed& reading, std::uint64_t event);
+  [[nodiscard]] std::string name_of(std::uint64_t event) const;
+
+  Stage& stage_;
+  std::vector<Published> events_;
+  std::map<std::pair<std::string, std::uint64_t>, std::uint64_t> by_number_;
+  std::map<std::string, Subscribed> readings_;
+};
+
+}  // namespace boato::sim

@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "tools/sim/programs/program_plan.hpp"
+
+#include "tools/sim/queues/draw.hpp"
+
+#include <algorithm>
+
+namespace boato::sim {
+
+ProgramPlan with_programs(Scenario scenario, std::uint64_t seed) {
+  Rng rng = Rng{seed}.fork("programs");
+  scenario.topics.clear();
+  scenario.check_every = 256;
+  scenario.few_streams = false;
+  scenario.quiet = ProgramPlan::working_after + std::chrono::seconds{240};
+  scenario.stores = {0, std::min(scenario.peers, draw_one<std::uint32_t>(rng, {3, 3, 4, 5}))};
+  scenario.expect = scenario.stores.count;
+  std::erase_if(scenario.actions, [](const Action& action) {
+    return !action.topic.empty() || action.lost || action.wiped || action.verb == Action::Verb::leave ||
+           action.verb == Action::Verb::replay || action.verb == Action::Verb::durable ||
+           action.verb == Action::Verb::probe;
+  });
+  Action& restart = scenario.actions.emplace_back();
+  restart.verb = Action::Verb::restart;
+  restart.at = scenario.duration;
+  restart.who = {1.0, 0};
+  return {std::move(scenario), rng.chance(0.6), rng.chance(0.4), rng.chance(0.4), rng.chance(0.4)};
+}
+
+std::string to_text(const ProgramPlan& plan) {
+  return to_text(plan.scenario) + "\n# programs with events" + (plan.has_keys ? ", keys" : "") +
+         (plan.has_requests ? ", requests" : "") + (plan.has_workers ? ", workers" : "") +
+         (plan.has_machine ? ", a machine" : "") + "\n";
+}
+
+}  // namespace boato::sim

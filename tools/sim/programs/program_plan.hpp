@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: Apache-2.0
+// A random world whose peers run programs on the engine's API.
+#pragma once
+
+#include "tools/sim/runner/scenario.hpp"
+
+#include <string>
+
+namespace boato::sim {
+
+struct ProgramPlan {
+  // The clients work until so long after the faults. The others then have the rest of the quiet time.
+  static constexpr Duration working_after = std::chrono::seconds{90};
+
+  Scenario scenario;
+  bool has_keys = false, has_requests = false, has_workers = false, has_machine = false;
+
+  [[nodiscard]] Time healed() const { return Time{scenario.duration}; }
+  [[nodiscard]] Time work_ends() const { return healed() + working_after; }
+  // The mean pause of a client, which bounds the cost of a long world.
+  [[nodiscard]] Duration pace() const { return (scenario.duration + working_after) / 100; }
+};
+
+// Keeps the network and the faults of the scenario. No disk is lost, and every storage node returns.
+[[nodiscard]] ProgramPlan with_programs(Scenario scenario, std::uint64_t seed);
+[[nodiscard]] std::string to_text(const ProgramPlan& plan);
+
+}  // namespace boato::sim
