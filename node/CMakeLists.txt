@@ -14,6 +14,7 @@ set(engine_sources
   engine/api/compaction.cpp
   engine/api/compactor.cpp
   engine/api/event.cpp
+  engine/api/group.cpp
   engine/api/history_items.cpp
   engine/api/key_value.cpp
   engine/api/lease.cpp

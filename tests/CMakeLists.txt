@@ -157,6 +157,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(sim
     sim/baselines_test.cpp
     sim/crew_test.cpp
+    sim/engine_test.cpp
     sim/gate_table_test.cpp
     sim/ghost_test.cpp
     sim/heap_test.cpp
@@ -175,7 +176,7 @@ if(BOATO_BUILD_TESTS)
     )
     # tools/check runs this sample of quick faults from different parts of the core.
     if(TARGET boato_test_planted)
-      foreach(fault IN ITEMS 124 145 146 182 201 206 223 402 453 561 1801 1802 1803 1804 1805 1806 1807 1901)
+      foreach(fault IN ITEMS 124 145 146 182 201 206 223 402 453 561 1801 1802 1803 1804 1805 1806 1807 1901 2101)
         add_test(NAME mutants.${fault} COMMAND boato_test_planted --gtest_filter=Faults/Planted.IsFound/${fault})
         # The expression also fails the test if the filter matches no fault.
         set_tests_properties(mutants.${fault} PROPERTIES
@@ -227,6 +228,7 @@ if(BOATO_BUILD_TESTS)
 
   boato_test(host SHORT LAB tests/host/lab.hpp
     host/addresses_test.cpp
+    host/commit_before_test.cpp
     host/completion_test.cpp
     host/control_frames_test.cpp
     host/domain_test.cpp

@@ -42,6 +42,8 @@ struct Options {
   Role role = Role::full;
   std::vector<Attribute> attributes{};              // of this peer: lat, lon, load, site, ...; see Target
   std::size_t memory_max = std::size_t{256} << 20;  // of all queues and caches together
+  // An executor that runs its task at once runs it inside the peer's loop. Such a handler must not call
+  // anything that waits, because the loop would wait for itself.
   std::function<void(std::function<void()>)>
       deliver_on{};  // run handlers here, e.g. on a GUI thread; must keep order
   std::function<void(std::string_view json_line)> log{};  // default: none; the library never writes to stderr

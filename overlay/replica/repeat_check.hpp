@@ -6,6 +6,7 @@
 // acknowledges nothing of a stream while a comparison is open, and nothing any more after a difference.
 #pragma once
 
+#include "overlay/base/seq_range.hpp"
 #include "overlay/base/slab.hpp"
 #include "overlay/base/strong.hpp"
 #include "overlay/effects/past.hpp"

@@ -86,8 +86,8 @@ def check_planted(files, errors):
     table = "tools/sim/mutation/mutants.cpp"
     if table not in files:
         return
-    core = "\n".join(read(f) for f in files if f.startswith("overlay/") and f.endswith((".hpp", ".cpp")))
-    constants = "\n".join(read(f) for f in files if f.startswith("overlay/") and f.endswith("mutants.hpp"))
+    core = "\n".join(read(f) for f in files if f.startswith(("overlay/", "node/engine/")) and f.endswith((".hpp", ".cpp")))
+    constants = "\n".join(read(f) for f in files if f.startswith(("overlay/", "node/engine/")) and f.endswith("mutants.hpp"))
     numbers = dict(re.findall(r"inline constexpr int (\w+) = (\d+);", constants))
     planted = set(re.findall(r"BOATO_MUTANT\((\d+)\)", core))
     planted |= {numbers.get(name) for name in re.findall(r"BOATO_MUTANT\(\s*mutant::(\w+)\)", core)}

@@ -189,7 +189,10 @@ ApiCall<void> PartitionedSource::commit_ahead() {
     return holds_back_ ? parts_[turn_].source : nullptr;
   }();
   if (!holding) co_return {};
-  co_return co_await holding->commit_ahead();
+  const auto stored = co_await holding->commit_ahead();
+  const std::lock_guard lock{mutex_};
+  if (!stored) holds_back_ = false;  // One partition without a quorum must not stop the others.
+  co_return stored;
 }
 
 Result<void> PartitionedSource::commit(const std::optional<EventId>& upto) {

@@ -146,6 +146,7 @@ ApiCall<Subscription> respond_call(PeerCommon& peer, std::string pattern,
     peer.waker->post([&peer, id] { peer.engine->requests().remove_responder(peer.engine->now(), id); });
   });
   Subscription subscription = SubscriptionAccess::make(peer, state);
+  state->pause();  // A failure cancels it on this thread, which must not wait for the handler.
   const auto started = std::make_shared<Answer<Result<void>>>();
   peer.engine->requests().add_responder(id, std::move(pattern), std::move(group),
                                         {state, started, post_answer});
@@ -153,6 +154,7 @@ ApiCall<Subscription> respond_call(PeerCommon& peer, std::string pattern,
                                                            deadline_after(peer, start_within));
   if (!in_time) co_return Error{Errc::timeout, "the responder could not be announced: no other peer answers"};
   if (const auto result = started->take(); !result) co_return result.error();
+  state->resume();
   co_return std::move(subscription);
 }
 

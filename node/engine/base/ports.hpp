@@ -15,6 +15,7 @@
 
 namespace boato {
 
+class ChangeSignal;
 class SubscriptionState;
 
 // The base of the interfaces below.
@@ -58,6 +59,9 @@ class Deliverer : public Port {
   virtual void post_log(Task line) = 0;
   // Calls SubscriptionState::run() of each until it returns false.
   virtual void schedule(std::span<const std::shared_ptr<SubscriptionState>> subscriptions) = 0;
+  // Gives the handlers time to make the condition true, if the calling thread can wait for them.
+  virtual void let_handlers_run(ChangeSignal& /*changes*/, const std::function<bool()>& /*done*/,
+                                Duration /*within*/) {}
 };
 
 // Causes turns of the engine. Any thread.

@@ -163,6 +163,11 @@ void SubscriptionState::state_overflow(Gap gap) {
 void SubscriptionState::tell(Item item) {
   std::lock_guard lock{mutex_};
   if (cancelled_ || closed_) return;
+  if (const auto* status = std::get_if<Status>(&item);
+      status && handler_ && (status->kind == Status::Kind::fenced || status->kind == Status::Kind::closed)) {
+    cannot_commit_ = true;
+    if (ahead_ == Ahead::pending) ahead_ = Ahead::none;
+  }
   queue_.push_back({nullptr, 0, 1, item_bytes, std::make_unique<Item>(std::move(item)), false});
   bytes_ += item_bytes;
 }
@@ -223,7 +228,11 @@ Result<void> SubscriptionState::commit(const std::optional<EventId>& upto) {
 // Commit::before: all of the entry is taken before the first of it is handed out. True: the replicas do not
 // keep that yet, and it is put down again. Under the lock.
 bool SubscriptionState::hold_back(Entry& entry) {
-  if (!commits_ahead() || entry.silent || std::exchange(ahead_, Ahead::none) == Ahead::stored) return false;
+  if (!commits_ahead() || entry.silent || (entry.item && std::holds_alternative<Status>(*entry.item)) ||
+      std::exchange(ahead_, Ahead::none) == Ahead::stored)
+    return false;
+  entry.silent = cannot_commit_;  // The next owner of the cursor gets it.
+  if (entry.silent) return false;
   if (entry.batch) taken_.hand(run_of(*entry.batch, entry.index, entry.count));
   note_handed(entry, entry.index);
   taken_.take_all();
@@ -287,6 +296,7 @@ void SubscriptionState::restart(Start from) {
   gaps_.clear();
   unsaved_.clear();
   ahead_ = Ahead::none;
+  cannot_commit_ = false;
   update_share();
   taken_ = {};
   told_drained_ = lagging_ = false;
@@ -406,6 +416,7 @@ bool SubscriptionState::run() {
       handed.reset();
       if (entry.batch) BatchHome::drop(std::exchange(entry.batch, nullptr));
     }
+    if (commits_ahead() && cannot_commit_) handed.reset();
     if (handed) taken_.hand(*handed);
     if (handed && options_.commit == Commit::after) taken_.take(*handed);
     bool drained = false;

@@ -164,6 +164,7 @@ class SubscriptionState final : public ItemSource {
   // Commit::before: the commit of `unsaved_`, or with a handler that of `current_`.
   enum class Ahead : std::uint8_t { none, pending, stored } ahead_ = Ahead::none;
   std::uint64_t ahead_round_ = 0;  // It grows whenever a commit becomes pending.
+  bool cannot_commit_ = false;     // The handler is about to hear `fenced` or `closed`.
   ThreadClaim running_;            // inside the handler
   std::optional<Error> refused_;
   bool keeps_all_ = false, is_replayable_ = false;  // loop thread

@@ -167,19 +167,20 @@ Result<std::vector<Item>> GroupFeed::take_items(std::size_t items_max) {
   progress_at_ = commit_ == Commit::manual && !handed_.empty() ? progress_at_ : now();
   if (commit_ == Commit::after) acknowledge(handed_.size());
   if (cancelled_) return Error{Errc::closed, "the subscription is cancelled"};
-  if (held_up_) return Errc::would_block;
   if (closed_ && !has_items()) return *closed_;
   // With Commit::before, the items of one call either all need a commit, or none does.
   const bool holds_back =
-      commit_ == Commit::before && has_items() && std::holds_alternative<Lease>(entries_.front());
+      commit_ == Commit::before && has_items() && std::holds_alternative<Lease>(*next_entry());
   std::vector<Item> items;
-  for (; has_items() && items.size() < items_max; entries_.pop_front()) {
-    auto* lease = std::get_if<Lease>(&entries_.front());
+  while (has_items() && items.size() < items_max) {
+    const auto next = next_entry();
+    auto* lease = std::get_if<Lease>(&*next);
     if (commit_ == Commit::before && (lease != nullptr) != holds_back) break;
     if (lease)
       items.emplace_back(note_handed(std::move(*lease)));
     else
-      items.push_back(std::move(*std::get_if<Item>(&entries_.front())));
+      items.push_back(std::move(*std::get_if<Item>(&*next)));
+    entries_.erase(next);
   }
   const bool has_taken = !items.empty();
   if (has_taken) queue_->poke();

@@ -36,7 +36,7 @@ class GroupFeed final : public LeaseFeed {
   void on_acknowledged(const Result<void>& result);
 
   // These functions need the mutex.
-  [[nodiscard]] bool has_items() const { return !paused_ && !held_up_ && !entries_.empty(); }
+  [[nodiscard]] bool has_items() { return next_entry() != entries_.end(); }
   Event note_handed(Lease lease);
   void acknowledge(std::size_t count);
   void hold_back(std::vector<Item> events);

@@ -11,10 +11,24 @@ bool is_lease(const std::variant<Lease, Item>& entry) { return std::holds_altern
 
 }  // namespace
 
+std::deque<LeaseFeed::Entry>::iterator LeaseFeed::next_entry() {
+  if (paused_) return entries_.end();
+  return held_up_ ? std::ranges::find_if_not(entries_, is_lease) : entries_.begin();
+}
+
+// Commit::before has acknowledged an event, or is doing so, and the handler has not had it.
+bool LeaseFeed::owes_event() const {
+  const auto is_event = [](const Entry& entry) {
+    return !is_lease(entry) && std::holds_alternative<Event>(std::get<Item>(entry));
+  };
+  return has_handler_ && !paused_ && (held_up_ || std::ranges::any_of(entries_, is_event));
+}
+
 // An executor may run the task at once, so the mutex is released first.
 void LeaseFeed::publish_change(Lock& lock) {
   on_changed();
-  if (!has_handler_ || scheduled_ || paused_ || held_up_ || entries_.empty()) return;
+  changes_.notify();
+  if (!has_handler_ || scheduled_ || next_entry() == entries_.end()) return;
   scheduled_ = true;
   lock.unlock();
   queue_->peer().delivery->post([self = shared_from_this()] { self->run_handler(); });
@@ -44,6 +58,18 @@ void LeaseFeed::resume() {
 
 void LeaseFeed::cancel() {
   Lock lock{mutex_};
+  is_ending_ = true;
+  release_buffered();
+  running_.exclude_others(lock);
+  if (owes_event()) {
+    const auto is_paid = [this] {
+      const Lock again{mutex_};
+      return !owes_event();
+    };
+    lock.unlock();
+    queue_->peer().delivery->let_handlers_run(changes_, is_paid, Lease::default_within);
+    lock.lock();
+  }
   cancelled_ = true;
   entries_.clear();
   running_.exclude_others(lock);
@@ -55,12 +81,12 @@ void LeaseFeed::cancel() {
 std::optional<std::uint64_t> LeaseFeed::demand() {
   const Lock lock{mutex_};
   if (cancelled_) return std::nullopt;
-  return paused_ ? 0 : room();
+  return paused_ || is_ending_ ? 0 : room();
 }
 
 void LeaseFeed::take(std::vector<Lease>& leases) {
   Lock lock{mutex_};
-  if (cancelled_ || paused_) return;
+  if (is_ending_ || paused_) return;
   open_leases_->fetch_add(leases.size());
   taken_ += leases.size();
   for (Lease& lease : leases) {
@@ -121,9 +147,10 @@ void LeaseFeed::on_closed(const Error& why) {
 void LeaseFeed::run_handler() {
   Lock lock{mutex_};
   running_.take();
-  for (std::size_t i = 0; i < entries_per_run && !entries_.empty() && !paused_ && !held_up_; ++i) {
-    Entry entry = std::move(entries_.front());
-    entries_.pop_front();
+  for (std::size_t i = 0; i < entries_per_run && next_entry() != entries_.end(); ++i) {
+    const auto next = next_entry();
+    Entry entry = std::move(*next);
+    entries_.erase(next);
     is_handling_lease_ = is_lease(entry);
     lock.unlock();
     hand_out(std::move(entry));

@@ -3,6 +3,7 @@
 // time: on the delivery thread if there is a handler.
 #pragma once
 
+#include "node/engine/base/change_signal.hpp"
 #include "node/engine/base/thread_claim.hpp"
 #include "node/engine/delivery/item_source.hpp"
 #include "node/engine/queues/queue_handle.hpp"
@@ -38,6 +39,8 @@ class LeaseFeed : public ItemSource, public Taker, public std::enable_shared_fro
   virtual void on_changed() {}  // an entry or a flag below
   // Gives back the leases that the application has and has not settled.
   virtual void drop_handed() {}
+  // The entry to hand out next, or end(). Notices overtake the leases that are held up.
+  [[nodiscard]] std::deque<Entry>::iterator next_entry();
   // It may release the lock.
   void publish_change(Lock& lock);
   // Delivery thread, without the mutex.
@@ -56,12 +59,15 @@ class LeaseFeed : public ItemSource, public Taker, public std::enable_shared_fro
 
  private:
   void tell(Status::Kind kind, std::string detail = {});
+  [[nodiscard]] bool owes_event() const;
   void release_buffered();
   void run_handler();
 
   const std::string topic_;
   const bool has_handler_;
   bool scheduled_ = false, is_handling_lease_ = false;
+  bool is_ending_ = false;  // cancel() has begun, and it takes no further lease.
+  ChangeSignal changes_;
   ThreadClaim running_;
   QueueNews told_;  // loop thread
 };

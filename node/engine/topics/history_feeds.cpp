@@ -170,7 +170,7 @@ void HistoryFeeds::save_cursor(Time now, const SubscriptionState* subscription, 
 void HistoryFeeds::on_cursor_saved(const Route& route, const TopicNotice& notice) {
   std::erase_if(saves_, [&](const PendingSave& save) {
     if (save.reader != notice.reader || save.number > notice.number) return false;
-    if (notice.text.empty())
+    if (notice.text.empty() || !save.forget)
       save.answer->give({});
     else
       save.answer->give(Error{Errc::no_such, "no replica of " + *route.name +

@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/engine/api/group.hpp"
+
 #include <boato/group.hpp>
 
 #include "node/host/api/peer_impl.hpp"
-#include "node/util/printable.hpp"
-#include "node/util/units.hpp"
 #include "overlay/base/system_topics.hpp"
-#include "overlay/base/text.hpp"
 
 #include <algorithm>
 #include <atomic>
-#include <chrono>
 
 namespace boato {
 
@@ -22,14 +20,6 @@ struct GroupState {
 
 namespace {
 
-Result<void> check_group_name(std::string_view name) {
-  if (is_topic_name(group_topic(name))) return {};
-  return Error{Errc::bad_name,
-               "'" + printable(name) +
-                   "' is not a valid group name: a name has 1 to 14 levels separated by '/', at "
-                   "most 243 bytes, and no '+' or '#'"};
-}
-
 Error not_a_member(const GroupState& state) {
   return {Errc::not_allowed, "this handle is not a member of the group " + state.name};
 }
@@ -40,43 +30,18 @@ Error group_destroyed(const GroupState& state) {
 
 Error moved_group() { return {Errc::closed, "this group handle was moved from"}; }
 
-Result<void> await_ready(Subscription& subscription, Duration within) {
-  const auto deadline = std::chrono::steady_clock::now() + bounded(within);
-  // Messages that arrive before `ready` were sent before the join is complete.
-  for (auto now = std::chrono::steady_clock::now(); now < deadline; now = std::chrono::steady_clock::now()) {
-    const auto items = subscription.poll(std::chrono::ceil<Duration>(deadline - now), 1);
-    if (!items) return items.error();
-    const Status* status = items->empty() ? nullptr : std::get_if<Status>(&items->front());
-    if (status && status->kind == Status::Kind::ready) return {};
-  }
-  return Error{Errc::timeout, "no member of the group answered in time"};
-}
-
 }  // namespace
 
-std::string group_topic(std::string_view name) { return std::string{group_topics}.append(name); }
-
 Result<void> Peer::create_group(std::string_view name, GroupOptions options) {
-  if (const auto valid = check_group_name(name); !valid) return valid.error();
-  if (!options.contract.domain.empty()) return Error{Errc::not_allowed, "a group cannot belong to a domain"};
-  if (options.hide_members) options.contract.note.insert(0, hidden_members_note);
-  const auto created = topic(group_topic(name), std::move(options.contract));
-  if (created) return {};
-  if (created.error().code != Errc::conflict) return created.error();
-  return Error{Errc::conflict,
-               "the group " + std::string{name} + " already exists with other options: destroy it first"};
+  return await_call(*impl_->common, create_group_call(*impl_->common, std::string{name}, std::move(options)));
 }
 
 Result<void> Peer::destroy_group(std::string_view name) {
-  if (const auto valid = check_group_name(name); !valid) return valid.error();
-  auto removed = remove_topic(group_topic(name));
-  if (removed || removed.error().code != Errc::no_such) return removed;
-  return Error{Errc::no_such, "there is no group " + std::string{name}};
+  return await_call(*impl_->common, destroy_group_call(*impl_->common, std::string{name}));
 }
 
 Result<Group> Peer::group(std::string_view name) {
-  if (const auto valid = check_group_name(name); !valid) return valid.error();
-  auto opened = topic(group_topic(name));
+  auto opened = await_call(*impl_->common, open_group_call(*impl_->common, std::string{name}));
   if (!opened) return opened.error();
   auto state = std::make_shared<GroupState>();
   state->name = name;
@@ -87,9 +52,8 @@ Result<Group> Peer::group(std::string_view name) {
 Result<Group> Peer::join_group(std::string_view name, Duration within) {
   auto joined = group(name);
   if (!joined) return joined;
-  auto subscription = subscribe(group_topic(name));
+  auto subscription = await_call(*impl_->common, join_group_call(*impl_->common, std::string{name}, within));
   if (!subscription) return subscription.error();
-  if (const auto ready = await_ready(*subscription, within); !ready) return ready.error();
   joined->state_->subscription = std::move(*subscription);
   joined->state_->member = true;
   return joined;

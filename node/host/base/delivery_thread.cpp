@@ -4,6 +4,7 @@
 #include "node/engine/delivery/subscription_state.hpp"
 #include "node/host/base/loop_lender.hpp"
 #include "node/host/base/shared_wait.hpp"
+#include "node/host/base/waits.hpp"
 
 #include <thread>
 
@@ -124,6 +125,11 @@ void DeliveryThread::schedule(std::span<const std::shared_ptr<SubscriptionState>
       }
     });
   }
+}
+
+void DeliveryThread::let_handlers_run(ChangeSignal& changes, const std::function<bool()>& done,
+                                      Duration within) {
+  if (!in_own_handler()) ChangeWait{changes}.until(done, steady_after(within));
 }
 
 void DeliveryThread::run_loop_handlers() {

@@ -38,6 +38,7 @@ class DeliveryThread final : public Deliverer, public std::enable_shared_from_th
   void post_completion(Task callback) override;
   void post_log(Task line) override;
   void schedule(std::span<const std::shared_ptr<SubscriptionState>> subscriptions) override;
+  void let_handlers_run(ChangeSignal& changes, const std::function<bool()>& done, Duration within) override;
 
   // The loop thread runs the subscriptions with SubscribeOptions::on_loop, until it leaves them to this one.
   [[nodiscard]] bool has_loop_handlers() const { return has_loop_handlers_; }

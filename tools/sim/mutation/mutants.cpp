@@ -202,7 +202,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {2101, "engine", "the last event of a range gets no receipt", "programs", 1},
       {2102, "engine", "a history starts one number late", "programs", 1},
       {2103, "engine", "a pause repeats the event that has caused it", "programs", 1},
-      {2104, "engine", "one replica's answer is enough for a key", "programs", 12},
+      {2104, "engine", "one replica's answer is enough for a key", "programs", 1},
       {2105, "engine", "a publisher forgets the last partition", "programs", 1},
   };
   return faults;

@@ -1,13 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/programs/event_clients.hpp"
 
+#include "node/engine/api/group.hpp"
 #include "node/engine/api/name_calls.hpp"
 #include "node/engine/delivery/item_source.hpp"
 #include "tools/sim/programs/sim_ports.hpp"
 
 namespace boato::sim {
 
+namespace {
+
+ApiCall<Topic> declare_group(PeerCommon& peer, std::string name) {
+  const GroupOptions options;
+  const auto created = co_await create_group_call(peer, name, options);
+  if (!created) co_return created.error();
+  co_return co_await open_group_call(peer, name);
+}
+
+}  // namespace
+
 ApiCall<Topic> declare_event_topic(PeerCommon& peer, const EventTopicSpec& spec) {
+  if (!spec.group.empty()) return declare_group(peer, std::string{spec.group});
   if (spec.partitions == 0)
     return open_name_call(peer, std::string{spec.name}, spec.contract(), Client::patience);
   return declare_partitions_call(peer, std::string{spec.name}, spec.partitions, spec.contract(),
@@ -44,8 +57,8 @@ EventSubscriber::EventSubscriber(const Context& context, EventOracle& oracle, co
                                  Rng habits)
     : Client{context}, oracle_{oracle} {
   if (habits.chance(0.85)) wanted_.topic = &event_topics.at(habits.below(event_topics.size()));
-  wanted_.is_filtered = habits.chance(0.3);
-  is_polled_ = habits.chance(0.3);
+  wanted_.is_filtered = habits.chance(0.3) && !is_member();
+  is_polled_ = habits.chance(0.3) || is_member();
   is_slow_ = habits.chance(0.3);
   if (wanted_.is_filtered) options_.where = event_filter;
   if (is_slow_) options_.queue_bytes_max = 600;
@@ -82,12 +95,14 @@ Async<> EventSubscriber::run() {
   co_await rest(10);
   reading_ = &oracle_.begin_reading(process_, wanted_);
   const auto subscribe = [this] {
+    if (is_member()) return join_group_call(peer_, std::string{wanted_.topic->group}, patience);
     std::function<void(const Item&)> handler;
     if (!is_polled_) handler = [this](const Item& item) { on_item(item); };
     return subscribe_name_call(peer_, std::string{wanted_.topic ? wanted_.topic->name : all_event_topics},
                                options_, handler);
   };
   subscription_ = co_await insist<Subscription>("subscribe", subscribe);
+  if (is_member()) oracle_.on_ready(*reading_, std::string{wanted_.topic->name});
   if (is_polled_) co_await poll();
   while (is_slow_ && stage_.is_working()) {
     co_await rest(5);

@@ -30,6 +30,7 @@ class EventSubscriber final : public Client {
   Async<> run() override;
 
  private:
+  [[nodiscard]] bool is_member() const { return wanted_.topic && !wanted_.topic->group.empty(); }
   void choose_start(const std::string& name, Rng& habits);
   void on_item(const Item& item);
   Async<> poll();

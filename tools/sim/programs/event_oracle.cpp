@@ -51,9 +51,8 @@ std::vector<std::uint64_t> EventOracle::acknowledged_in(const EventTopicSpec& to
   return found;
 }
 
-Subscribed& EventOracle::begin_reading(ProcessId process, Subscribed wanted) {
-  const std::string label = wanted.label;
-  Subscribed& reading = readings_.try_emplace(label, std::move(wanted)).first->second;
+Subscribed& EventOracle::begin_reading(ProcessId process, const Subscribed& wanted) {
+  Subscribed& reading = readings_.try_emplace(wanted.label, wanted).first->second;
   reading.process = process;
   reading.recent.clear();
   reading.last_seq.clear();
@@ -73,7 +72,7 @@ void EventOracle::on_item(Subscribed& reading, const Item& item) {
   stage_.log(reading.process, reading.label + " gets " + std::string{to_string(status->kind)} + " " +
                                   status->topic + " " + status->detail);
   if (status->kind == Status::Kind::lagging) stage_.count("lags");
-  if (status->kind == Status::Kind::ready) reading.ready_at.try_emplace(status->topic, stage_.now());
+  if (status->kind == Status::Kind::ready) on_ready(reading, status->topic);
 }
 
 void EventOracle::on_event(Subscribed& reading, const Event& event) {
@@ -103,7 +102,8 @@ void EventOracle::on_event(Subscribed& reading, const Event& event) {
 
 bool EventOracle::is_owed(const Subscribed& reading, std::uint64_t event) const {
   const Published& published = events_[event - 1];
-  if (published.acknowledged_at == never || (reading.topic && reading.topic != published.spec) ||
+  if (published.acknowledged_at == never ||
+      (reading.topic ? reading.topic != published.spec : !published.spec->group.empty()) ||
       (reading.is_filtered && rest_of(event) != 0))
     return false;
   // "The publisher crashes after `stored`: delivered if a peer that holds it survives."

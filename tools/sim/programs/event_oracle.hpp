@@ -26,20 +26,22 @@ struct EventTopicSpec {
   Order order = Order::fifo;
   Durability durability = Durability::disk;
   std::uint32_t partitions = 0;
+  std::string_view group{};  // The topic is that of this group.
 
   [[nodiscard]] Contract contract() const { return {.order = order, .durability = durability}; }
 };
-inline constexpr std::array<EventTopicSpec, 4> event_topics{
+inline constexpr std::array<EventTopicSpec, 5> event_topics{
     {{"log/fifo"},
      {"log/total", Order::total},
      {"log/parts", Order::total, Durability::disk, 3},
-     {"log/memory", Order::fifo, Durability::memory}}};
+     {"log/memory", Order::fifo, Durability::memory},
+     {"boato/group/crew", Order::fifo, Durability::memory, 0, "crew"}}};
 inline constexpr std::string_view all_event_topics = "log/#", event_filter = "rest = 0";
 
 // What one subscription has asked for and has got. A durable one keeps it across its processes.
 struct Subscribed {
   std::string label;
-  const EventTopicSpec* topic = nullptr;  // Null: all of them.
+  const EventTopicSpec* topic = nullptr;  // Null: all that are no group.
   bool is_filtered = false;
   bool may_repeat = false;                      // across processes
   bool may_skip = false;                        // the same
@@ -70,7 +72,10 @@ class EventOracle {
   [[nodiscard]] std::vector<std::uint64_t> acknowledged_in(const EventTopicSpec& topic) const;
 
   // A reading with the label of an earlier one continues that one.
-  Subscribed& begin_reading(ProcessId process, Subscribed wanted);
+  Subscribed& begin_reading(ProcessId process, const Subscribed& wanted);
+  void on_ready(Subscribed& reading, const std::string& topic) {
+    reading.ready_at.try_emplace(topic, stage_.now());
+  }
   void on_item(Subscribed& reading, const Item& item);
   void check_end();
 
