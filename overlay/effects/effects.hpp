@@ -104,6 +104,7 @@ struct TopicNotice {
     accepted,   // the outbox has synced the own events up to `number`
     outranked,  // an earlier run of this peer had the higher incarnation or rank `number`
     contested,  // `peer` has sent other bytes under the ID of a stored event, and gets no receipts
+    given_up,   // own events up to `number` have left the cache, and those without a receipt get none
   };
   Kind kind{};
   TopicTag topic;

@@ -72,9 +72,9 @@ TEST_P(Identity, BreaksNoRule) {
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, Identity, ::testing::Range<std::uint64_t>(1, 25));
 
-Report play_program_world(std::uint64_t seed) {
-  return play_programs(with_programs(swarm_scenario(seed, {.peers_min = 4, .peers_max = 12}), seed),
-                       {.seed = seed});
+Report play_program_world(std::uint64_t seed, bool long_faults = false) {
+  const SwarmOptions options{.long_faults = long_faults, .peers_min = 4, .peers_max = 12};
+  return play_programs(with_programs(swarm_scenario(seed, options), seed), {.seed = seed});
 }
 
 class Programs : public ::testing::TestWithParam<std::uint64_t> {};
@@ -86,6 +86,11 @@ TEST_P(Programs, BreakNoRule) {
   EXPECT_GT(report.figures.get("deliveries"), 0);
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, Programs, ::testing::Range<std::uint64_t>(1, 9));
+
+TEST(ProgramWorld, APublisherThatIsCutOffBeyondTheRetentionGetsAnswers) {
+  const Report report = play_program_world(1185, true);
+  EXPECT_TRUE(report.good()) << to_text(report);
+}
 
 TEST(ProgramWorld, ASeedReplaysExactly) {
   const Report first = play_program_world(2), second = play_program_world(2);

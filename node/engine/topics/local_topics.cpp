@@ -125,7 +125,11 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       if (const TopicHandle* handle = handles_.find(notice.topic))
         handle->receipts->on_in_outbox(Seq{notice.number});
       break;
-    case Kind::no_room: pump_.on_no_room(notice); break;
+    case Kind::no_room: pump_.stop_waiting(notice, {Errc::too_large, notice.text}); break;
+    case Kind::given_up:
+      pump_.stop_waiting(
+          notice, {Errc::no_quorum, "the event has left this peer's cache before another peer confirmed it"});
+      break;
     case Kind::untaken: pump_.schedule_retry(notice.topic, Seq{notice.number}); break;
     case Kind::ready:
       // process_pending() polls for readiness instead, because a later subscription needs `ready` too.

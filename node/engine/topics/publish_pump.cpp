@@ -175,9 +175,9 @@ void PublishPump::on_ordered(const OrderedNotice& notice) {
                                                                       std::to_string(notice.number - 1)});
 }
 
-void PublishPump::on_no_room(const TopicNotice& notice) {
+void PublishPump::stop_waiting(const TopicNotice& notice, Error why) {
   if (const TopicHandle* handle = handles_.find(notice.topic))
-    handle->receipts->stop_waiting(Seq{notice.number}, Error{Errc::too_large, notice.text});
+    handle->receipts->stop_waiting(Seq{notice.number}, std::move(why));
 }
 
 void PublishPump::on_quorum_change(const TopicNotice& notice) {

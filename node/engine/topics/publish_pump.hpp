@@ -31,7 +31,8 @@ class PublishPump {
 
   void on_acknowledged(const TakenNotice& notice);
   void on_ordered(const OrderedNotice& notice);
-  void on_no_room(const TopicNotice& notice);
+  // The events up to the notice's number that have no receipt get this error.
+  void stop_waiting(const TopicNotice& notice, Error why);
   // The notice `no_quorum` fails the waiting receipts. Any other notice ends that state.
   void on_quorum_change(const TopicNotice& notice);
   // An event addressed to one of several members was not accepted by the first of them. The next pump()

@@ -83,6 +83,13 @@ void Retransmitter::on_deadline(Time now, Effects& fx) {
   if (!BOATO_MUTANT(mutant::unacknowledged_not_retransmitted)) retransmit_overdue(now, *own, fx);
 }
 
+// The batch was evicted, so no member can get it any more.
+void Retransmitter::give_up(Seq last, Effects& fx) {
+  if (last <= given_up_) return;
+  given_up_ = last;
+  fx.tell({TopicNotice::Kind::given_up, context_.tag, {}, last.raw(), {}});
+}
+
 void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
   const bool by_content = router_.last_was_listed();
   const auto linked = caster_.warm().all();
@@ -95,7 +102,10 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
       return;
     }
     const CachedBatch* cached = context_.cache.find(context_.slot, own, entry.events.first);
-    if (!cached) continue;  // The batch was evicted, and no member can get it any more.
+    if (!cached) {
+      give_up(entry.events.last, fx);
+      continue;
+    }
     deadline_ = now + retransmit_interval;
     if (sent == retransmit_batches_max && has_no_router()) deadline_ = now + retransmit_interval / 10;
     if ((linked.empty() && !has_no_router()) || sent == retransmit_batches_max) return;

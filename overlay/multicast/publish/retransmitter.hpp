@@ -38,6 +38,7 @@ class Retransmitter {
  private:
   [[nodiscard]] bool has_no_router() const;
   void send_to_leaf(Time now, SeqRange events, const EventRef& bytes, Effects& fx);
+  void give_up(Seq last, Effects& fx);
   void retransmit_overdue(Time now, StreamIndex own, Effects& fx);
   void send_to_matching_member(Time now, SeqRange events, const EventRef& bytes, Effects& fx);
 
@@ -48,6 +49,7 @@ class Retransmitter {
   Caster& caster_;
   ContentRouter& router_;
   Time deadline_ = never;
+  Seq given_up_;
 };
 
 }  // namespace boato
