@@ -70,6 +70,8 @@ set(sim_sources
   sim/names/name_plan.cpp
   sim/names/name_play.cpp
   sim/names/name_process.cpp
+  sim/process/sim_engine.cpp
+  sim/process/sim_ports.cpp
   sim/programs/event_clients.cpp
   sim/programs/event_oracle.cpp
   sim/programs/key_client.cpp
@@ -77,14 +79,12 @@ set(sim_sources
   sim/programs/program_plan.cpp
   sim/programs/program_play.cpp
   sim/programs/request_client.cpp
-  sim/programs/sim_engine.cpp
-  sim/programs/sim_ports.cpp
   sim/programs/worker_client.cpp
+  sim/queues/keeper_watch.cpp
   sim/queues/queue_feed.cpp
   sim/queues/queue_ledger.cpp
   sim/queues/queue_operator.cpp
   sim/queues/queue_oracle.cpp
-  sim/queues/queue_outlet.cpp
   sim/queues/queue_plan.cpp
   sim/queues/queue_play.cpp
   sim/queues/queue_process.cpp

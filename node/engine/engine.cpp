@@ -13,6 +13,9 @@ namespace boato {
 
 namespace {
 
+// The state of one queue may take about half of the peer's memory.
+constexpr std::size_t memory_per_queue_entry = 256;
+
 // Tells the application's threads what they check for themselves, and gives the core their budget for
 // readers.
 EngineSettings share_limits(PeerCommon& common, EngineSettings settings, const Self& self) {
@@ -30,6 +33,7 @@ EngineSettings share_limits(PeerCommon& common, EngineSettings settings, const S
     common.pace = std::make_unique<PublishPace>(access.publisher_events_per_s, access.publisher_bytes_per_s);
   common.read_budget = std::make_shared<ReadBudget>(settings.memory_max / 4);
   settings.core.past.budget = common.read_budget.get();
+  settings.queues.state_entries_max = settings.memory_max / memory_per_queue_entry;
   return settings;
 }
 
@@ -78,7 +82,7 @@ Engine::Engine(std::shared_ptr<PeerCommon> common, EngineSettings settings, cons
   common_->engine = this;
   common_->home->on_pressure([waker = common_->waker] { waker->wake(); });
   services_.emplace(
-      common_, *core_, log_, drops_, settings_.memory_max,
+      common_, *core_, log_, drops_, settings_.memory_max, settings_.queues,
       [this](TopicTag topic) { return lacks_room(topic); }, rng.fork("requests"));
   log_.set_names([this](const PeerId& peer) {
     const NodeEntry* node = core_ ? core_->nodes().find(peer) : nullptr;
@@ -95,6 +99,7 @@ void Engine::connect(NetworkPort& network, StorePort& store, EngineObserver& obs
   network_ = &network;
   store_ = &store;
   observer_ = &observer;
+  queues().set_observer(observer);
 }
 
 void Engine::turn() {

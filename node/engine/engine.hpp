@@ -12,8 +12,8 @@
 #pragma once
 
 #include "node/engine/access/access_keeper.hpp"
+#include "node/engine/base/engine_observer.hpp"
 #include "node/engine/base/pending_calls.hpp"
-#include "node/engine/engine_observer.hpp"
 #include "node/engine/local_services.hpp"
 #include "node/engine/shutdown.hpp"
 #include "overlay/core/base/core_config.hpp"
@@ -31,6 +31,7 @@ struct EngineSettings {
   std::size_t subscriptions_max = 10000;
   Duration flush_within = std::chrono::seconds{1};  // for the links at a stop
   HostLog::Sink log{};
+  queue::Config queues{};  // memory_max sets its state_entries_max
 };
 
 class Engine {

@@ -8,12 +8,12 @@
 namespace boato {
 
 LocalServices::LocalServices(const std::shared_ptr<PeerCommon>& common, PeerCore& core, HostLog& log,
-                             DropTable& drops, std::size_t memory_max,
+                             DropTable& drops, std::size_t memory_max, const queue::Config& queues,
                              std::function<bool(TopicTag)> lacks_room, Rng rng)
     : common_{*common},
       log_{log},
       topics_{*common, core, log, drops},
-      queues_{std::make_unique<LocalQueues>(common, core, topics_, log, memory_max, std::move(lacks_room))},
+      queues_{std::make_unique<LocalQueues>(common, core, topics_, log, queues, std::move(lacks_room))},
       keys_{std::make_unique<KeyService>(core, memory_max / 2)},
       requests_{std::make_unique<LocalRequests>(common, core, rng)} {}
 

@@ -17,7 +17,8 @@ class KeyService;
 class LocalServices {
  public:
   LocalServices(const std::shared_ptr<PeerCommon>& common, PeerCore& core, HostLog& log, DropTable& drops,
-                std::size_t memory_max, std::function<bool(TopicTag)> lacks_room, Rng rng);
+                std::size_t memory_max, const queue::Config& queues, std::function<bool(TopicTag)> lacks_room,
+                Rng rng);
   ~LocalServices();
   LocalServices(const LocalServices&) = delete;
   LocalServices& operator=(const LocalServices&) = delete;

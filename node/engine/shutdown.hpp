@@ -5,7 +5,7 @@
 
 #include <boato/peer.hpp>
 
-#include "node/engine/engine_observer.hpp"
+#include "node/engine/base/engine_observer.hpp"
 #include "node/engine/local_services.hpp"
 
 namespace boato {

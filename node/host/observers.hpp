@@ -3,7 +3,7 @@
 // Loop thread only.
 #pragma once
 
-#include "node/engine/engine_observer.hpp"
+#include "node/engine/base/engine_observer.hpp"
 #include "node/engine/local_services.hpp"
 #include "node/host/connectivity.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"

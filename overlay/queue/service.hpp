@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The queues of one peer, on top of its core: a keeper for each queue that the peer replicates, and a client
-// for each that it uses. The host and the simulator pass it the core's effects, and call run() after them.
+// for each that it uses. The engine passes it the core's effects, and calls run() after them.
 // It runs only the keepers and clients that are due.
 #pragma once
 

@@ -2,30 +2,27 @@
 // A few storage nodes that run engines without programs, for scripted cases in virtual time.
 #pragma once
 
-#include "tools/sim/programs/sim_engine.hpp"
+#include "node/engine/delivery/item_source.hpp"
+#include "tools/sim/process/sim_engine.hpp"
+#include "tools/sim/world/world.hpp"
 
 #include <gtest/gtest.h>
-
-#include <map>
 
 namespace boato::sim {
 
 class EngineSite {
  public:
-  explicit EngineSite(std::uint32_t nodes) {
-    world_.lifecycle().set_engine_factory([this](const EffectTargets& targets, const SimPeer& peer, Rng rng) {
-      const auto no_clients = [this, index = peer.index()](PeerCommon& common) {
-        peers_[index] = common.shared_from_this();
-        return std::vector<std::unique_ptr<Client>>{};
-      };
-      return std::make_unique<SimEngine>(targets, peer, rng, no_clients);
+  explicit EngineSite(std::uint32_t nodes, const CoreConfig& core = {})
+      : world_{{.core = core, .check_every = 64}} {
+    world_.lifecycle().set_engine_factory([](const EffectTargets& targets, const SimPeer& peer, Rng rng) {
+      return std::make_unique<SimEngine>(targets, peer, rng, SimEngine::Setup{});
     });
     for (std::uint32_t node = 0; node < nodes; ++node) world_.disks().add(world_.lifecycle().add_peer());
     for (std::uint32_t node = 0; node < nodes; ++node) world_.lifecycle().start(node);
     pass(std::chrono::seconds{20});
   }
 
-  [[nodiscard]] PeerCommon& peer(std::uint32_t node) { return *peers_.at(node); }
+  [[nodiscard]] PeerCommon& peer(std::uint32_t node) { return api_of(world_.peer(node)); }
   void crash(std::uint32_t node) { world_.lifecycle().crash(node, false); }
   // It also gives each peer a step, for what the test has done to it directly.
   void pass(Duration span) {
@@ -39,14 +36,38 @@ class EngineSite {
     const auto result = std::make_shared<std::optional<Result<T>>>();
     start_call<T>(peer(node), std::move(call),
                   [result](Result<T> given) { result->emplace(std::move(given)); });
-    for (const Time end = world_.now() + std::chrono::minutes{10}; !*result && world_.now() < end;)
+    return await([&] { return result->has_value(); }) ? std::move(**result) : Result<T>{Errc::internal};
+  }
+  // False: the condition has not held within ten minutes.
+  bool await(const std::function<bool()>& condition) {
+    for (const Time end = world_.now() + std::chrono::minutes{10}; world_.now() < end;) {
+      if (condition()) return true;
       pass(std::chrono::milliseconds{10});
-    return *result ? std::move(**result) : Result<T>{Errc::internal};
+    }
+    return false;
+  }
+  // Publication::wait.
+  Result<Receipt> receipt(const Result<boato::Publication>& sent) {
+    if (!sent) return sent.error();
+    await([&] { return TopicAccess::awaited_by(*sent) == nullptr; });
+    return TopicAccess::receipt(*sent);
+  }
+  // Subscription::poll, until it gives one event. Empty: none has come.
+  std::optional<Event> next_event(std::uint32_t node, const Subscription& subscription) {
+    ItemSource& source = *SubscriptionAccess::source(subscription);
+    std::optional<Event> event;
+    await([&] {
+      const auto items = source.take_items(1);
+      if (!items) std::ignore = await(node, source.commit_ahead());
+      if (items && !items->empty() && std::holds_alternative<Event>(items->front()))
+        event = std::get<Event>(items->front());
+      return event.has_value();
+    });
+    return event;
   }
 
  private:
-  World world_{{.check_every = 64}};
-  std::map<std::uint32_t, std::shared_ptr<PeerCommon>> peers_;
+  World world_;
 };
 
 }  // namespace boato::sim

@@ -316,7 +316,7 @@ TEST(Queues, TheSceneHoldsAndUsesEveryMechanism) {
   EXPECT_TRUE(report.good()) << to_text(report);
   std::map<std::string, std::uint64_t> counts{report.notes.begin(), report.notes.end()};
   EXPECT_EQ(counts["strict_queues"], 2U);
-  for (const char* name : {"acks", "checkpoints", "dead", "fenced", "forwards", "moves", "refusals",
+  for (const char* name : {"acks", "checkpoints", "dead", "fed", "fenced", "forwards", "moves", "refusals",
                            "restores", "trimmed_queues"})
     EXPECT_GT(counts[name], 0U) << name;
 }

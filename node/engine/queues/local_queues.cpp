@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/queues/local_queues.hpp"
 
+#include "node/engine/base/engine_observer.hpp"
 #include "node/engine/queues/binding.hpp"
 #include "node/engine/queues/descriptions.hpp"
 #include "node/engine/queues/open_queue.hpp"
@@ -9,15 +10,9 @@
 #include "overlay/queue/service.hpp"
 
 namespace boato {
-namespace {
-
-// The state of one queue may take about half of the peer's memory.
-constexpr std::size_t memory_per_state_entry = 256;
-
-}  // namespace
 
 LocalQueues::LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& core, LocalTopics& topics,
-                         HostLog& log, std::size_t memory_max, std::function<bool(TopicTag)> lacks_room)
+                         HostLog& log, const queue::Config& config, std::function<bool(TopicTag)> lacks_room)
     : core_{core},
       topics_{topics},
       pokes_{std::make_shared<QueuePokes>()},
@@ -34,10 +29,11 @@ LocalQueues::LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& co
   port.warn = [this, &log](std::string_view event, const std::string& topic, std::string_view reason,
                            std::uint64_t n) {
     log.line(now_, LinkId{}, event, {.level = "warn", .topic = topic, .reason = reason, .n = n});
+    observer_->on_queue_warning(topic, event);
   };
   service_ = std::make_unique<queue::Service>(
-      queue::Config{.state_entries_max = memory_max / memory_per_state_entry}, core, std::move(port),
-      queue::Observer{},
+      config, core, std::move(port),
+      [this](const auto&... applied) { observer_->on_queue_event(applied...); },
       queue::Service::Hooks{std::bind_front(&LocalQueues::run_handle, this),
                             std::bind_front(&LocalQueues::run_binding, this),
                             std::bind_front(&LocalQueues::end_binding, this)});
@@ -63,13 +59,17 @@ std::vector<QueueInfo> LocalQueues::list(Time now) const {
   core_.directory().each([&](const TopicRecord& record) {
     std::optional<QueueInfo> info = describe_queue(&record);
     if (!info) return;
-    const auto keeper = service_->keepers().find(record.tag);
-    if (keeper != service_->keepers().end() && keeper->second->serving())
-      add_figures(*info, keeper->second->figures(now));
+    if (const queue::Keeper* own = keeper(record.tag); own && own->serving())
+      add_figures(*info, own->figures(now));
     queues.push_back(std::move(*info));
   });
   std::ranges::sort(queues, {}, &QueueInfo::name);
   return queues;
+}
+
+queue::Keeper* LocalQueues::keeper(TopicTag tag) const {
+  const auto found = service_->keepers().find(tag);
+  return found == service_->keepers().end() ? nullptr : found->second.get();
 }
 
 bool LocalQueues::on_delivery(Time now, const Delivery& delivery) {
@@ -119,8 +119,7 @@ void LocalQueues::run_binding(Time now, queue::Keeper& keeper) {
     std::optional<QueueInfo> info = describe_queue(core_.directory().find(tag));
     if (!info) return;
     const auto wake = [this, tag] {
-      if (const auto found = service_->keepers().find(tag); found != service_->keepers().end())
-        found->second->wake();
+      if (queue::Keeper* own = this->keeper(tag)) own->wake();
     };
     at =
         bindings_.emplace(tag, std::make_unique<Binding>(core_, topics_, std::move(info->options), tag, wake))

@@ -8,6 +8,7 @@
 #include "overlay/core/inspect/tight_limits.hpp"
 #include "overlay/core/links/direct_messages.hpp"
 #include "overlay/effects/effects.hpp"
+#include "overlay/queue/config.hpp"
 
 #include <functional>
 #include <map>
@@ -16,6 +17,7 @@
 namespace boato {
 
 class Binding;
+class EngineObserver;
 class HostLog;
 class LocalTopics;
 class OpenQueue;
@@ -33,14 +35,19 @@ class LocalQueues {
  public:
   // `lacks_room` says whether the store of a topic's local replica is nearly full.
   LocalQueues(const std::shared_ptr<PeerCommon>& common, PeerCore& core, LocalTopics& topics, HostLog& log,
-              std::size_t memory_max, std::function<bool(TopicTag)> lacks_room);
+              const queue::Config& config, std::function<bool(TopicTag)> lacks_room);
   ~LocalQueues();
   LocalQueues(const LocalQueues&) = delete;
   LocalQueues& operator=(const LocalQueues&) = delete;
 
+  // Call it before the first run().
+  void set_observer(EngineObserver& observer) { observer_ = &observer; }
+
   // The handle for a topic that the application has opened. Null if it is no queue any more.
   [[nodiscard]] std::shared_ptr<QueueHandle> open(std::shared_ptr<TopicHandle> topic);
   [[nodiscard]] std::vector<QueueInfo> list(Time now) const;
+  // Null if this peer keeps no replica of the queue.
+  [[nodiscard]] queue::Keeper* keeper(TopicTag tag) const;
 
   // True: the effect was for a keeper alone.
   bool on_delivery(Time now, const Delivery& delivery);
@@ -73,6 +80,7 @@ class LocalQueues {
 
   PeerCore& core_;
   LocalTopics& topics_;
+  EngineObserver* observer_ = nullptr;
   Time now_{}, follow_sources_at_{};
   std::uint64_t sources_revision_ = 0;
   std::shared_ptr<QueuePokes> pokes_;

@@ -7,7 +7,6 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/peer_core.hpp"
 #include "overlay/stream/stream_key.hpp"
-#include "tools/sim/cluster/application.hpp"
 #include "tools/sim/cluster/peer_clock.hpp"
 #include "tools/sim/cluster/whole_peer.hpp"
 #include "tools/sim/cluster/world_options.hpp"
@@ -63,8 +62,6 @@ class SimPeer {
 
   // The peer must be up. The core is not const, because some of its queries fill caches.
   [[nodiscard]] PeerCore& core() const { return *core_; }
-  // Null if the peer runs the world's own workload.
-  [[nodiscard]] Application* application() const { return application_.get(); }
   // Null if the process is a bare core.
   [[nodiscard]] WholePeer* whole() const { return whole_.get(); }
 
@@ -91,7 +88,6 @@ class SimPeer {
     whole_ = std::move(whole);
     core_ = &whole_->core();
   }
-  void set_application(std::unique_ptr<Application> application) { application_ = std::move(application); }
   void set_paused(Time now, bool paused) {
     paused_ = paused;
     (paused ? paused_at_ : resumed_at_) = now;
@@ -113,7 +109,6 @@ class SimPeer {
   PeerCore* core_ = nullptr;  // It belongs to one of the next two.
   std::unique_ptr<PeerCore> bare_core_;
   std::unique_ptr<WholePeer> whole_;
-  std::unique_ptr<Application> application_;  // It refers to the core, so it is destroyed first.
   Time paused_at_{}, resumed_at_{};
   bool paused_ = false, departed_ = false, powered_ = false;
 };

@@ -20,6 +20,10 @@ class WholePeer {
   virtual void step() = 0;
   [[nodiscard]] virtual Time next_deadline() const = 0;
   virtual void begin_close(Duration within) = 0;
+  // The engine has had its last turn. Later input still reaches the core, but has no effect.
+  [[nodiscard]] virtual bool has_closed() const = 0;
+  // The process is about to end. The end of the world does not call it.
+  virtual void on_end() = 0;
 };
 
 }  // namespace boato::sim

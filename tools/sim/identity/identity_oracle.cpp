@@ -8,6 +8,11 @@ EventNumber IdentityOracle::on_published(std::size_t topic, EventNumber previous
   return static_cast<EventNumber>(events_.size() - 1);
 }
 
+void IdentityOracle::on_accepted(EventNumber last, EventNumber known) {
+  for (EventNumber event = last; event > known; event = events_[event].previous)
+    events_.at(event).is_accepted = true;
+}
+
 void IdentityOracle::on_stored(EventNumber event) {
   if (!std::exchange(events_.at(event).is_stored, true)) count("receipts");
 }

@@ -36,7 +36,8 @@ class IdentityOracle {
   explicit IdentityOracle(Verdicts& verdicts) : verdicts_{verdicts} {}
 
   [[nodiscard]] EventNumber on_published(std::size_t topic, EventNumber previous);
-  void on_accepted(EventNumber event) { events_.at(event).is_accepted = true; }
+  // The folder has accepted the events that follow `known`, up to `last`.
+  void on_accepted(EventNumber last, EventNumber known);
   void on_stored(EventNumber event);
   // The device's folder ended with the event `last`, and now ends with `kept`.
   void on_folder_reverted(EventNumber last, EventNumber kept);

@@ -3,7 +3,7 @@
 
 #include "overlay/core/outbox/outbox_view.hpp"
 #include "tools/sim/identity/identity_site.hpp"
-#include "tools/sim/queues/draw.hpp"
+#include "tools/sim/process/draw.hpp"
 
 namespace boato::sim {
 
@@ -214,7 +214,7 @@ class EpisodePlayer {
   std::string first_missing() {
     for (std::uint32_t server = 0; server < plan_.servers; ++server)
       for (std::size_t topic = 0; topic < device_topics.size(); ++topic)
-        if (const std::string event = stage_.oracle.first_missing(topic, site_.server(server).reading(topic));
+        if (const std::string event = stage_.oracle.first_missing(topic, stage_.readings[server].at(topic));
             !event.empty())
           return "server " + std::to_string(server) + " has not read " + event + " in " +
                  std::string{device_topics.at(topic)};

@@ -1,103 +1,91 @@
 // SPDX-License-Identifier: Apache-2.0
-// The applications of a world about identity. A device publishes. A server reads the devices' topics from
-// their beginning, and creates and uses the topic that the stage names.
+// The programs of a world about identity. A device publishes. A server reads the devices' topics from their
+// beginning, and creates and uses the topic that the stage names.
 #pragma once
 
 #include "tools/sim/identity/identity_oracle.hpp"
 #include "tools/sim/identity/identity_plan.hpp"
+#include "tools/sim/process/program.hpp"
 #include "tools/sim/world/world.hpp"
 
 #include <map>
-#include <optional>
 
 namespace boato::sim {
 
-// What the applications and the episodes share.
+// What the programs and the episodes share.
 struct IdentityStage {
+  template <class T>
+  using ByPeerAndTopic = std::map<std::uint32_t, std::array<T, device_topics.size()>>;
+
   World& world;
   IdentityOracle oracle;
   bool devices_publish = false;
-  std::string new_topic{};  // empty: none
-  // By device and topic: the last event that its data folder has accepted.
-  std::map<std::uint32_t, std::array<EventNumber, device_topics.size()>> last_accepted{};
+  std::string new_topic{};                             // empty: none
+  ByPeerAndTopic<EventNumber> last_accepted{};         // by a device's data folder
+  ByPeerAndTopic<IdentityOracle::Reading> readings{};  // of a server's current subscription
 };
 
-// Publishes one event, and returns its number in the peer's stream. Empty: the topic has no room.
-std::optional<Seq> publish_payload(World& world, PeerCore& core, Time now, TopicTag topic,
-                                   const EventPayload& payload);
-// The payloads of a batch, or of the delivered part of one.
-[[nodiscard]] std::vector<EventPayload> payloads_of(Bytes batch, std::size_t first = 0,
-                                                    std::size_t count = SIZE_MAX);
+inline constexpr Duration identity_call_within = std::chrono::seconds{5};
 
-class IdentityProcess : public Application {
+[[nodiscard]] inline Bytes bytes_of(const EventPayload& payload) {
+  return std::as_bytes(std::span{&payload, 1});
+}
+// Its number is 0 if the bytes are something else.
+[[nodiscard]] EventPayload payload_in(Bytes bytes);
+
+class IdentityProgram : public Program {
  public:
-  IdentityProcess(IdentityStage& stage, std::uint32_t peer)
-      : stage_{stage}, peer_{peer}, core_{stage.world.peer(peer).core()} {}
-
-  [[nodiscard]] Time next_deadline() const final { return tick_at_; }
-  void finish(Time /*now*/) final { tick_at_ = never; }
-  void on_end() final {}
+  // `topic` is an index of device_topics.
+  IdentityProgram(IdentityStage& stage, PeerCommon& peer, std::uint32_t index, std::size_t topic)
+      : Program{peer}, stage_{stage}, index_{index}, topic_{topic} {}
 
  protected:
+  // Waits until the topic exists.
+  Async<Topic> find_topic();
+  void log(const std::string& text) const { stage_.world.trace().log(index_, text); }
+
   IdentityStage& stage_;
-  const std::uint32_t peer_;
-  PeerCore& core_;
-  Time tick_at_{};
+  const std::uint32_t index_;
+  const std::size_t topic_;
+  const std::string name_{device_topics.at(topic_)};
 };
 
-class DeviceProcess final : public IdentityProcess {
+// An event has one receipt, so the device asks in turn for that of its outbox and for that of the replicas.
+class DevicePublisher final : public IdentityProgram {
  public:
-  DeviceProcess(IdentityStage& stage, std::uint32_t peer);
-
-  void on_delivery(Time /*now*/, const Delivery& /*delivery*/) override {}
-  void on_notice(const TopicNotice& notice) override;
-  void on_ordered(Time now, const OrderedNotice& ordered) override;
-  bool on_taken(const TakenNotice& taken) override;
-  void run(Time now) override;
+  using IdentityProgram::IdentityProgram;
+  Async<> run() override;
 
  private:
-  struct Outlet {
-    std::optional<TopicTag> tag{};
-    std::map<Seq, EventNumber> events{};
-    Seq accepted{};
-    EventNumber last = 0;
-  };
+  // False: the topic has ended.
+  bool publish(const Topic& topic);
+  void on_accepted(EventNumber event);
 
-  void on_stored(TopicTag topic, Seq first, Seq last);
-
-  std::array<Outlet, device_topics.size()> outlets_;
+  EventNumber last_ = stage_.last_accepted[index_].at(topic_);
+  bool asks_replicas_ = false;
 };
 
-class ServerProcess final : public IdentityProcess {
+class ServerReader final : public IdentityProgram {
  public:
-  using IdentityProcess::IdentityProcess;
-
-  void on_delivery(Time now, const Delivery& delivery) override;
-  void on_notice(const TopicNotice& notice) override;
-  void on_ordered(Time now, const OrderedNotice& ordered) override;
-  bool on_taken(const TakenNotice& taken) override;
-  void run(Time now) override;
-
-  [[nodiscard]] const IdentityOracle::Reading& reading(std::size_t topic) const {
-    return readers_.at(topic).reading;
-  }
-  // The last own event of the topic that has the receipt `stored`.
-  [[nodiscard]] Seq stored(TopicTag topic) const {
-    return stored_.contains(topic) ? stored_.at(topic) : Seq{};
-  }
+  using IdentityProgram::IdentityProgram;
+  Async<> run() override;
 
  private:
-  struct Reader {
-    std::optional<TopicTag> tag{};
-    std::optional<ReaderId> id{};
-    IdentityOracle::Reading reading{};
-  };
+  void on_item(const Item& item);
 
-  void use_new_topic(Time now);
+  bool has_topic_ended_ = false;
+};
 
-  std::array<Reader, device_topics.size()> readers_;
-  std::map<TopicTag, Seq> stored_;
-  std::string used_;  // the new topic to which it has published
+class TopicFounder final : public Program {
+ public:
+  TopicFounder(IdentityStage& stage, PeerCommon& peer) : Program{peer}, stage_{stage} {}
+  Async<> run() override;
+
+ private:
+  void publish(const Topic& topic);
+
+  IdentityStage& stage_;
+  std::string used_;  // the new topic in which it has a receipt, or awaits one
 };
 
 }  // namespace boato::sim

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/identity/identity_site.hpp"
 
+#include "node/engine/api/topic_calls.hpp"
 #include "overlay/core/replicas/handover_step.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/parse/restore_topic.hpp"
+#include "tools/sim/process/sim_engine.hpp"
 
 namespace boato::sim {
 
@@ -23,6 +25,16 @@ WorldOptions options_for(const IdentityPlan& plan, const RunOptions& run) {
   options.check_every = 64;
   options.core.relay.relayed_links_max = links_max;
   return options;
+}
+
+ApiCall<void> ensure_removed(PeerCommon& peer, std::string name) {
+  const auto removed = co_await remove_topic_call(peer, name);
+  co_return removed || removed.error().code != Errc::no_such ? removed : Result<void>{};
+}
+
+void add_events(Bytes batch, std::set<EventNumber>& numbers) {
+  wire::EventCursor events{wire::events_of(batch)};
+  for (wire::EventView event; events.next(event);) numbers.insert(payload_in(event.payload).number);
 }
 
 }  // namespace
@@ -48,14 +60,21 @@ IdentitySite::IdentitySite(const IdentityPlan& plan, const RunOptions& options)
     else
       machine.make_relay_node();
   }
-  machines.set_application_factory([this](std::uint32_t peer) -> std::unique_ptr<Application> {
-    if (peer < plan_.servers) return std::make_unique<ServerProcess>(stage_, peer);
-    return plan_.is_device(peer) ? std::make_unique<DeviceProcess>(stage_, peer) : nullptr;
+  machines.set_engine_factory([this](const EffectTargets& targets, const SimPeer& peer, Rng rng) {
+    const auto launch = [this, index = peer.index()](PeerCommon& api) { return programs_of(api, index); };
+    return std::make_unique<SimEngine>(targets, peer, rng, SimEngine::Setup{launch});
   });
 }
 
-const ServerProcess& IdentitySite::server(std::uint32_t peer) const {
-  return dynamic_cast<const ServerProcess&>(*world_.peer(peer).application());
+ProgramList IdentitySite::programs_of(PeerCommon& peer, std::uint32_t index) {
+  ProgramList programs;
+  for (std::size_t topic = 0; topic < device_topics.size(); ++topic) {
+    if (index < plan_.servers) programs.push_back(std::make_unique<ServerReader>(stage_, peer, index, topic));
+    if (plan_.is_device(index))
+      programs.push_back(std::make_unique<DevicePublisher>(stage_, peer, index, topic));
+  }
+  if (index < plan_.servers) programs.push_back(std::make_unique<TopicFounder>(stage_, peer));
+  return programs;
 }
 
 void IdentitySite::wait(Duration span) {
@@ -96,42 +115,46 @@ void IdentitySite::start_servers() {
   });
 }
 
-std::optional<TopicTag> IdentitySite::create(std::string_view name, const Contract& contract) {
-  std::optional<TopicTag> tag;
-  await("create", [&] {
-    std::string obstacle;
-    call(0, [&](PeerCore& core, Time now) {
-      if (const auto opened = core.open_topic(now, name, contract, Use::publish)) tag = *opened;
-      obstacle = tag ? "" : std::string{name} + " cannot be created: " + core.obstacle_to(name);
-    });
+template <class T>
+std::optional<Result<T>> IdentitySite::insist(const char* rule,
+                                              const std::function<ApiCall<T>(PeerCommon&)>& call) {
+  std::shared_ptr<std::optional<Result<T>>> answer;
+  std::string obstacle = "the call has no result";
+  await(rule, [&] {
+    if (answer && !*answer) return obstacle;
+    if (answer && **answer) return std::string{};
+    if (answer) obstacle = (*answer)->error().detail;
+    answer = std::make_shared<std::optional<Result<T>>>();
+    PeerCommon& peer = api_of(world_.peer(0));
+    start_call<T>(peer, call(peer), [answer](Result<T> result) { answer->emplace(std::move(result)); });
+    world_.finish_step(0);
     return obstacle;
   });
-  return tag;
+  return is_good() ? std::move(*answer) : std::nullopt;
+}
+
+std::optional<Result<Topic>> IdentitySite::create(std::string_view name, const Contract& contract) {
+  return insist<Topic>("create", [&](PeerCommon& peer) {
+    return open_any_topic_call(peer, std::string{name}, contract, identity_call_within);
+  });
 }
 
 void IdentitySite::remove(std::string_view name) {
-  await("remove", [&] {
-    std::string obstacle;
-    call(0, [&](PeerCore& core, Time now) {
-      if (core.directory().find(name) && !core.remove_topic(now, name))
-        obstacle = std::string{name} + " cannot be removed: " + core.obstacle_to(name);
-    });
-    return obstacle;
-  });
+  insist<void>("remove", [&](PeerCommon& peer) { return ensure_removed(peer, std::string{name}); });
 }
 
-void IdentitySite::load(TopicTag topic, const std::set<EventNumber>& events) {
+void IdentitySite::load(const Topic& topic, const std::set<EventNumber>& events) {
   auto next_event = events.begin();
-  Seq last;
+  std::optional<boato::Publication> last;
   await("restore", [&] {
-    call(0, [&](PeerCore& core, Time now) {
-      for (; next_event != events.end(); ++next_event) {
-        const auto seq = publish_payload(world_, core, now, topic, {*next_event, 1});
-        if (!seq) break;
-        last = *seq;
-      }
-    });
-    return next_event == events.end() && server(0).stored(topic) >= last
+    for (; next_event != events.end(); ++next_event) {
+      const auto sent =
+          TopicAccess::publish(topic, bytes_of({*next_event, 1}), {.on_minority = OnMinority::wait});
+      if (!sent) break;
+      last = *sent;
+    }
+    world_.finish_step(0);
+    return next_event == events.end() && (!last || TopicAccess::receipt(*last))
                ? ""
                : "the restored events get no receipts";
   });
@@ -145,10 +168,10 @@ void IdentitySite::create_topics(const Backup* backup) {
     if (backup) remove(name);
     if (backup)
       call(0, [&](PeerCore& core, Time now) { core.set_restored(now, {name, tag_of(topics_.at(topic))}); });
-    const std::optional<TopicTag> tag = create(name, device_contract(topic));
-    if (!tag) return;
-    topics_.at(topic) = world_.peer(0).core().directory().find(*tag)->id;
-    if (backup) load(*tag, backup->at(topic));
+    const auto created = create(name, device_contract(topic));
+    if (!created) return;
+    topics_.at(topic) = world_.peer(0).core().directory().find(name)->id;
+    if (backup) load(**created, backup->at(topic));
   }
   if (backup) remove(restore_topic);
 }
@@ -164,8 +187,7 @@ IdentitySite::Backup IdentitySite::read_disks() const {
                                       {{stream.key.publisher, stream.key.incarnation, done, stream.upto}}})
                                .second;
       BOATO_CHECK(!batches.empty());
-      for (const auto& batch : batches)
-        for (const EventPayload& payload : payloads_of(batch)) backup.at(topic).insert(payload.number);
+      for (const auto& batch : batches) add_events(batch, backup.at(topic));
       done = wire::view_of(batches.back()).last();
     }
   };

@@ -21,13 +21,12 @@ class IdentitySite {
   [[nodiscard]] World& world() { return world_; }
   [[nodiscard]] IdentityStage& stage() { return stage_; }
   [[nodiscard]] bool is_good() { return world_.checkers().verdicts().good(); }
-  [[nodiscard]] const ServerProcess& server(std::uint32_t peer) const;
 
   // It also checks the rule `stranger`: no link joins the two overlays.
   void wait(Duration span);
   // Waits until `obstacle` returns nothing. If that takes too long, its text is a violation of the rule.
   void await(const char* rule, const std::function<std::string()>& obstacle);
-  // Calls the core of a running peer from outside its application.
+  // Calls the core of a running peer for what the host does and the engine does not.
   void call(std::uint32_t peer, const std::function<void(PeerCore&, Time)>& function);
 
   void boot(std::uint32_t peer);
@@ -39,9 +38,13 @@ class IdentitySite {
   void retire(std::uint32_t peer);
 
  private:
-  [[nodiscard]] std::optional<TopicTag> create(std::string_view name, const Contract& contract);
+  // Repeats a call of the first server until it succeeds. Empty: the world has failed.
+  template <class T>
+  std::optional<Result<T>> insist(const char* rule, const std::function<ApiCall<T>(PeerCommon&)>& call);
+  [[nodiscard]] ProgramList programs_of(PeerCommon& peer, std::uint32_t index);
+  [[nodiscard]] std::optional<Result<Topic>> create(std::string_view name, const Contract& contract);
   void remove(std::string_view name);
-  void load(TopicTag topic, const std::set<EventNumber>& events);
+  void load(const Topic& topic, const std::set<EventNumber>& events);
 
   const IdentityPlan& plan_;
   World world_;

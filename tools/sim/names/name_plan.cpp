@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/names/name_plan.hpp"
 
-#include "tools/sim/queues/draw.hpp"
+#include "tools/sim/process/draw.hpp"
 
 #include <algorithm>
 

@@ -2,6 +2,7 @@
 #include "tools/sim/names/name_play.hpp"
 
 #include "tools/sim/names/name_process.hpp"
+#include "tools/sim/process/sim_engine.hpp"
 
 #include <memory>
 
@@ -13,8 +14,15 @@ Report play_names(const NamePlan& plan, const RunOptions& options) {
   Verdicts& verdicts = world.checkers().verdicts();
   NameOracle oracle{verdicts};
   Rng rng = Rng{options.seed}.fork("name users");
-  world.lifecycle().set_application_factory([&](std::uint32_t peer) {
-    return std::make_unique<NameProcess>(world, peer, plan, oracle, rng.fork("process"));
+  const auto launch = [&](PeerCommon& peer) {
+    ProgramList programs;
+    for (const std::string& name : plan.names)
+      programs.push_back(std::make_unique<NameProcess>(NameProcess::Stage{world, plan, oracle}, peer, name,
+                                                       rng.fork("process")));
+    return programs;
+  };
+  world.lifecycle().set_engine_factory([&](const EffectTargets& targets, const SimPeer& peer, Rng core_rng) {
+    return std::make_unique<SimEngine>(targets, peer, core_rng, SimEngine::Setup{launch});
   });
   const Time healed{plan.scenario.duration};
   world.at(healed + plan.scenario.quiet, [&] {

@@ -8,7 +8,7 @@
 
 namespace boato::sim {
 
-// The notes of the report count creations, removals and receipts.
+// The notes of the report count declarations, removals and receipts.
 [[nodiscard]] Report play_names(const NamePlan& plan, const RunOptions& options);
 
 }  // namespace boato::sim

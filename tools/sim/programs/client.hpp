@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// One part of a simulated program. It knows its peer only through the calls of node/engine/api.
+// A program of the worlds in this folder. Its oracle sees only what the API tells it.
 #pragma once
 
-#include "node/engine/api/calls.hpp"
+#include "tools/sim/process/draw.hpp"
+#include "tools/sim/process/program.hpp"
 #include "tools/sim/programs/stage.hpp"
-#include "tools/sim/queues/draw.hpp"
 
 #include <charconv>
 
@@ -17,7 +17,7 @@ namespace boato::sim {
   return number;
 }
 
-class Client {
+class Client : public Program {
  public:
   struct Context {
     Stage& stage;
@@ -28,20 +28,13 @@ class Client {
   static constexpr Duration patience = std::chrono::seconds{20};  // of one call
 
   explicit Client(const Context& context)
-      : stage_{context.stage}, peer_{context.peer}, process_{context.process}, rng_{context.rng} {}
-  virtual ~Client() = default;
-  Client(const Client&) = delete;
-  Client& operator=(const Client&) = delete;
-
-  // The end of the process cancels it.
-  virtual Async<> run() = 0;
+      : Program{context.peer}, stage_{context.stage}, process_{context.process}, rng_{context.rng} {}
 
  protected:
   [[nodiscard]] std::string who() const { return "peer " + std::to_string(process_.peer); }
   // Waits for a random time around the plan's pace.
   Async<> rest(Duration::rep paces = 1) {
-    const Duration span = draw_between(rng_, Duration{0}, 2 * paces * stage_.plan().pace());
-    return peer_.engine->calls().sleep_until(deadline_after(peer_, span));
+    return sleep(draw_between(rng_, Duration{0}, 2 * paces * stage_.plan().pace()));
   }
   // Repeats a call until it succeeds. It must do so soon after the faults.
   template <class T>
@@ -58,7 +51,6 @@ class Client {
   }
 
   Stage& stage_;
-  PeerCommon& peer_;
   const ProcessId process_;
   Rng rng_;
 };

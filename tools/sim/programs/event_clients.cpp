@@ -4,7 +4,7 @@
 #include "node/engine/api/group.hpp"
 #include "node/engine/api/name_calls.hpp"
 #include "node/engine/delivery/item_source.hpp"
-#include "tools/sim/programs/sim_ports.hpp"
+#include "tools/sim/process/sim_ports.hpp"
 
 namespace boato::sim {
 

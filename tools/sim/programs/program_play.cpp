@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/programs/program_play.hpp"
 
+#include "tools/sim/process/sim_engine.hpp"
 #include "tools/sim/programs/event_clients.hpp"
 #include "tools/sim/programs/key_client.hpp"
 #include "tools/sim/programs/machine_client.hpp"
 #include "tools/sim/programs/request_client.hpp"
-#include "tools/sim/programs/sim_engine.hpp"
 #include "tools/sim/programs/worker_client.hpp"
 
 namespace boato::sim {
@@ -17,7 +17,7 @@ class Cast {
   Cast(World& world, const ProgramPlan& plan, std::uint64_t seed) : stage_{world, plan}, seed_{seed} {}
 
   [[nodiscard]] const Stage& stage() const { return stage_; }
-  std::vector<std::unique_ptr<Client>> program(PeerCommon& peer, ProcessId process);
+  ProgramList program(PeerCommon& peer, ProcessId process);
   void check_end() {
     events_.check_end();
     if (stage_.plan().has_workers) work_.check_end();
@@ -34,7 +34,7 @@ class Cast {
 };
 
 // Every process of a peer has the same clients. One peer has each role for certain, and about two more do.
-std::vector<std::unique_ptr<Client>> Cast::program(PeerCommon& peer, ProcessId process) {
+ProgramList Cast::program(PeerCommon& peer, ProcessId process) {
   const ProgramPlan& plan = stage_.plan();
   const std::string name = "peer " + std::to_string(process.peer);
   Rng casting = Rng{seed_}.fork("casting"), habits = Rng{seed_}.fork(name);
@@ -45,7 +45,7 @@ std::vector<std::unique_ptr<Client>> Cast::program(PeerCommon& peer, ProcessId p
     return (habits.below(plan.scenario.peers) < 2 || is_certain) && is_played;
   };
 
-  std::vector<std::unique_ptr<Client>> clients;
+  ProgramList clients;
   for (const EventTopicSpec& topic : event_topics)
     if (has_role()) clients.push_back(std::make_unique<EventPublisher>(context(), events_, topic));
   for (const char* subscriber : {" a", " b", " c"})
@@ -71,7 +71,7 @@ Report play_programs(const ProgramPlan& plan, const RunOptions& options) {
     const auto program = [&cast, process = peer.process()](PeerCommon& common) {
       return cast.program(common, process);
     };
-    return std::make_unique<SimEngine>(targets, peer, rng, program);
+    return std::make_unique<SimEngine>(targets, peer, rng, SimEngine::Setup{program});
   });
   world.at(plan.healed() + plan.scenario.quiet, [&] { cast.check_end(); });
   Report report = run.finish();

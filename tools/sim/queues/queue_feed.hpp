@@ -1,27 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
-// Stands in for the binding of one keeper. All keepers of a queue see the same stream from when they start.
+// The source of a bound queue at one process. Some processes publish to it. A process that keeps a replica of
+// the queue subscribes beside its binding: what that subscription gets must reach the queue, unless the
+// keeper ends first.
 #pragma once
 
-#include "overlay/queue/keeper.hpp"
-#include "tools/sim/queues/queue_oracle.hpp"
+#include "tools/sim/process/program.hpp"
+#include "tools/sim/queues/queue_stage.hpp"
 
 namespace boato::sim {
 
-class QueueFeed {
+class QueueFeed final : public Program {
  public:
-  QueueFeed(QueueOracle& oracle, std::size_t queue, Rng rng) : oracle_{oracle}, queue_{queue}, rng_{rng} {}
+  static constexpr std::string_view predicate = "wanted = 1";
+  [[nodiscard]] static std::string topic_of(const QueueSpec& spec) { return "feed/" + spec.name; }
 
-  // The stream has reached this time of the world.
-  void run(Time world_time, queue::Keeper& keeper);
+  QueueFeed(const QueueStage& stage, PeerCommon& peer, std::size_t queue, Rng rng)
+      : Program{peer}, stage_{stage}, queue_{queue}, publishes_{rng.chance(stage.plan.user_share / 2)} {}
+
+  Async<> run() override;
+  // The events that have come since the present keeper was bound.
+  [[nodiscard]] const std::vector<MessageId>& witnessed() const { return witnessed_; }
 
  private:
-  QueueOracle& oracle_;
+  [[nodiscard]] bool is_bound() const;
+  Async<> publish();
+
+  const QueueStage& stage_;
   const std::size_t queue_;
-  Rng rng_;
-  std::uint64_t seen_ = 0;      // the last number of the stream that this keeper has passed
-  std::uint64_t last_fed_ = 0;  // 0: there was a gap since
-  std::uint64_t added_ = 0;
-  std::deque<MessageId> waiting_;
+  const QueueSpec& spec_ = stage_.plan.queues[queue_];
+  const bool publishes_;
+  std::vector<MessageId> witnessed_;
 };
 
 }  // namespace boato::sim

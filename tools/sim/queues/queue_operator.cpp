@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tools/sim/queues/queue_operator.hpp"
 
+#include "node/engine/api/queue_opening.hpp"
 #include "overlay/core/inspect/topic_view.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/directory.hpp"
+#include "tools/sim/queues/keeper_watch.hpp"
 
 namespace boato::sim {
 namespace {
@@ -12,21 +14,31 @@ constexpr Duration look_every = std::chrono::seconds{1};
 constexpr Duration probe_every = std::chrono::seconds{15};
 constexpr Duration repair_after = std::chrono::seconds{30};  // without progress
 
+QueueOptions options_of(const QueueSpec& spec) {
+  const queue::Settings& settings = spec.settings;
+  const bool discards = settings.dead_letter == queue::discarding_target;
+  return {.durability = spec.durability,
+          .replicas = spec.replicas,
+          .lease = settings.lease,
+          .tries_max = static_cast<std::uint32_t>(settings.tries_max),
+          .dead_letter = discards ? "" : settings.dead_letter,
+          .depth_max = settings.depth_max,
+          .pattern = spec.fed ? QueueFeed::topic_of(spec) : "",
+          .where = spec.fed ? std::string{QueueFeed::predicate} : "",
+          .keyed = settings.keyed,
+          .discard = discards};
+}
+
 }  // namespace
 
 QueueOperator::QueueOperator(World& world, const QueuePlan& plan, QueueOracle& oracle, Rng rng)
     : world_{world}, plan_{plan}, oracle_{oracle}, rng_{rng}, watches_(plan.queues.size()) {
-  world.lifecycle().set_application_factory([this](std::uint32_t peer) {
-    auto process =
-        std::make_unique<QueueProcess>(world_, peer, plan_, oracle_, rng_.fork("process"), [this, peer] {
-          // The ending peer's record may be the newest one.
-          processes_.erase(peer);
-          note_lost_majorities();
-        });
-    processes_[peer] = process.get();
-    note_lost_majorities();
-    return process;
-  });
+  world.lifecycle().set_engine_factory(
+      [this](const EffectTargets& targets, const SimPeer& peer, Rng core_rng) {
+        SimEngine::Setup setup{[this, index = peer.index()](PeerCommon& api) { return launch(api, index); },
+                               plan_.config, std::make_unique<KeeperWatch>(targets, peer, oracle_)};
+        return std::make_unique<SimEngine>(targets, peer, core_rng, std::move(setup));
+      });
   world.at(Time{QueuePlan::create_at}, [this] { look(); });
   for (const ReplicaRestart& restart : plan.restarts)
     world.at(Time{restart.at}, [this, restart] { restart_replica(restart); });
@@ -34,6 +46,19 @@ QueueOperator::QueueOperator(World& world, const QueuePlan& plan, QueueOracle& o
     for (std::size_t queue = 0; queue < watches_.size(); ++queue) judge_end(queue);
     oracle_.judge_end();
   });
+}
+
+ProgramList QueueOperator::launch(PeerCommon& api, std::uint32_t peer) {
+  auto process = std::make_unique<QueueProcess>(stage_, api, rng_.fork("process"), [this, peer] {
+    // The ending peer's record may be the newest one.
+    processes_.erase(peer);
+    note_lost_majorities();
+  });
+  processes_[peer] = process.get();
+  note_lost_majorities();
+  ProgramList programs;
+  programs.push_back(std::move(process));
+  return programs;
 }
 
 const TopicRecord* QueueOperator::record_at(std::uint32_t peer, std::size_t queue) const {
@@ -45,6 +70,11 @@ const TopicRecord* QueueOperator::any_record(std::size_t queue) const {
   for (const auto& [peer, process] : processes_)
     if (const TopicRecord* record = record_at(peer, queue)) return record;
   return nullptr;
+}
+
+queue::Keeper* QueueOperator::keeper_at(std::uint32_t peer, std::size_t queue) const {
+  const TopicRecord* record = record_at(peer, queue);
+  return record ? api_of(world_.peer(peer)).engine->queues().keeper(record->tag) : nullptr;
 }
 
 std::optional<std::uint32_t> QueueOperator::running(const PeerId& id) const {
@@ -79,28 +109,37 @@ void QueueOperator::note_lost_majorities() {
     std::optional<Replicas>& last = watches_[queue].replicas;
     if (last && !any_record(queue)) excuse_without_majority(queue, *last);
     for (std::uint32_t peer = 0; peer < world_.peers().size() && !oracle_.excused(queue); ++peer)
-      if (const TopicRecord* record = record_at(peer, queue))
+      if (const TopicRecord* record = record_at(peer, queue)) {
+        watches_[queue].created = true;
         excuse_without_majority(queue, last.emplace(Replicas{record->tag, record->replicas}));
+      }
   }
 }
 
+// A creator that did not know the dead-letter queue would create it with other options.
 void QueueOperator::create(std::size_t queue) {
-  const QueueSpec& spec = plan_.queues[queue];
+  Watch& watch = watches_[queue];
+  watch.created = any_record(queue) != nullptr;
+  if (watch.created || !watch.creation.expired()) return;
+  const QueueOptions options = options_of(plan_.queues[queue]);
   std::vector<std::uint32_t> creators;
   for (const auto& [peer, process] : processes_)
-    if (!world_.peer(peer).paused() && !world_.peer(peer).departed() && world_.peer(peer).core().settled())
+    if (world_.peer(peer).serving() && world_.peer(peer).core().settled() &&
+        (options.discard || record_at(peer, oracle_.index_of(options.dead_letter))))
       creators.push_back(peer);
   rng_.shuffle(std::span{creators});
-  creators.resize(std::min<std::size_t>(creators.size(), spec.contested ? 2 : 1));
+  creators.resize(std::min<std::size_t>(creators.size(), plan_.queues[queue].contested ? 2 : 1));
   if (creators.size() > 1) oracle_.excuse(queue);
-  for (const std::uint32_t peer : creators)
-    processes_.at(peer)->command([this, peer, queue, &spec](Time now) {
-      const Contract contract = queue::contract_of(spec.settings, spec.durability, spec.replicas);
-      const auto tag =
-          world_.peer(peer).core().open_topic(now, queue::topic_of(spec.name), contract, Use::publish);
-      if (tag) watches_[queue].created = true;
-      return tag || tag.error() != Errc::would_block;
-    });
+  const auto creation = std::make_shared<bool>();
+  watch.creation = creation;
+  for (const std::uint32_t peer : creators) {
+    PeerCommon& api = api_of(world_.peer(peer));
+    start_call<Queue>(api, queue_by_name_call(api, plan_.queues[queue].name, options, queue_call_within),
+                      [this, creation, peer](const Result<Queue>& made) {
+                        world_.trace().log(peer, made ? "creates " + made->name() : made.error().detail);
+                      });
+    world_.finish_step(peer);
+  }
 }
 
 void QueueOperator::restart_replica(const ReplicaRestart& restart) {
@@ -154,7 +193,7 @@ std::string QueueOperator::why_not_drained(std::size_t queue) const {
     const std::optional<std::uint32_t> peer = running(replica);
     if (!peer) continue;
     const std::string name = "peer " + std::to_string(*peer);
-    queue::Keeper* keeper = processes_.at(*peer)->keeper(queue);
+    queue::Keeper* keeper = keeper_at(*peer, queue);
     if (!keeper || !keeper->serving()) return name + " does not serve";
     const queue::Figures figures = keeper->state().figures(0);
     if (figures.depth() + figures.forwarding > 0 || !keeper->intake().empty())
@@ -202,7 +241,7 @@ void QueueOperator::look() {
     if (!watches_[queue].created) forget_lost_nodes();
     repair(queue);
   }
-  for (const auto& [peer, process] : processes_) process->set_resting(done);
+  stage_.is_resting = done;
   world_.at(world_.now() + look_every, [this] { look(); });
 }
 
@@ -217,7 +256,8 @@ void QueueOperator::judge_end(std::size_t queue) {
   for (const PeerId& replica : record.replicas.voters()) {
     const std::optional<std::uint32_t> peer = running(replica);
     if (!peer) continue;
-    const queue::State& state = processes_.at(*peer)->keeper(queue)->state();
+    const queue::State& state = keeper_at(*peer, queue)->state();
+    for (const MessageId id : processes_.at(*peer)->witnessed(queue)) oracle_.on_receipt(queue, id, 0);
     ends.emplace(state.origin(), state.place());
     if (state.figures(0).log_bytes > 2 * plan_.config.checkpoint_bytes)
       oracle_.complain(queue, "drain", "the log of the empty queue stays long");

@@ -4,6 +4,7 @@
 // every process, and ends with a short log and equal keepers.
 #pragma once
 
+#include "overlay/queue/keeper.hpp"
 #include "tools/sim/queues/queue_process.hpp"
 
 namespace boato::sim {
@@ -27,6 +28,7 @@ class QueueOperator {
   };
   struct Watch {
     bool created = false;
+    std::weak_ptr<void> creation{};  // It lasts while a peer is creating the queue.
     Time repaired_at{};
     std::map<std::uint32_t, Probes> probes;  // by peer
     std::optional<Replicas> replicas{};      // as last seen; no running peer may know them
@@ -34,12 +36,15 @@ class QueueOperator {
 
   [[nodiscard]] const TopicRecord* record_at(std::uint32_t peer, std::size_t queue) const;
   [[nodiscard]] const TopicRecord* any_record(std::size_t queue) const;
+  // Null if the peer keeps no replica of the queue.
+  [[nodiscard]] queue::Keeper* keeper_at(std::uint32_t peer, std::size_t queue) const;
   // The running peer with this ID.
   [[nodiscard]] std::optional<std::uint32_t> running(const PeerId& id) const;
   [[nodiscard]] bool has_copy(const PeerId& replica, std::size_t queue, TopicTag tag) const;
   void excuse_without_majority(std::size_t queue, const Replicas& replicas);
   void note_lost_majorities();
 
+  [[nodiscard]] ProgramList launch(PeerCommon& api, std::uint32_t peer);
   void look();
   void create(std::size_t queue);
   void restart_replica(const ReplicaRestart& restart);
@@ -54,6 +59,7 @@ class QueueOperator {
   World& world_;
   const QueuePlan& plan_;
   QueueOracle& oracle_;
+  QueueStage stage_{world_, plan_, oracle_};
   Rng rng_;
   std::map<std::uint32_t, QueueProcess*> processes_;
   std::vector<Watch> watches_;

@@ -88,6 +88,9 @@ void QueueOracle::check_arrival(std::size_t queue, const queue::Put& put, std::u
     count("forwards");
     if (excused(owed->second.source)) return;
   }
+  if (fed_here) count("fed");
+  if (fed_here && !is_wanted(id))
+    complain(queue, "forward", name + " does not satisfy the binding's predicate");
   if (books_[queue].ledger.number_of(id) != number) complain(queue, "forward", name + " has arrived before");
 }
 
@@ -116,20 +119,17 @@ void QueueOracle::on_refusal(std::size_t queue, MessageId id) {
   count("refusals");
 }
 
-std::optional<MessageId> QueueOracle::on_grant(std::size_t queue, const StreamKey& client,
-                                               const queue::Grant& grant) {
+void QueueOracle::on_grant(std::size_t queue, const StreamKey& client, queue::LeaseId lease_id,
+                           std::optional<MessageId> id) {
   Book& book = books_[queue];
-  const std::optional<MessageId> id = identify(grant.message);
-  const std::string name = "message " + std::to_string(grant.number);
+  const std::string name = "lease " + std::to_string(lease_id);
   count("grants");
-  if (!id) complain(queue, "payload", name + " was changed");
-  if (!book.grants.emplace(client, grant.lease).second)
-    complain_unless_excused(queue, "grant", "a client got the same lease of " + name + " twice");
-  const QueueLedger::Lease* lease = book.ledger.lease(grant.lease);
+  if (!id) complain(queue, "payload", "the message of " + name + " was changed");
+  if (!book.grants.emplace(client, lease_id).second)
+    complain_unless_excused(queue, "grant", "a client got " + name + " twice");
+  const QueueLedger::Lease* lease = book.ledger.lease(lease_id);
   if (!lease || lease->holder != client || lease->id != id)
-    complain_unless_excused(queue, "grant",
-                            "a client got a lease of " + name + " that the log does not give it");
-  return id;
+    complain_unless_excused(queue, "grant", "a client got " + name + ", which the log does not give it");
 }
 
 void QueueOracle::on_verdict(std::size_t queue, queue::LeaseId lease_id, MessageId id, queue::Action action,

@@ -33,6 +33,8 @@ class QueueOracle {
   [[nodiscard]] static MessageId fed_id(std::size_t queue, std::uint64_t seq) {
     return (queue + 1) << 32 | seq;
   }
+  // Whether the binding takes this fed event.
+  [[nodiscard]] static bool is_wanted(MessageId id) { return id % 4 != 0; }
   void excuse(std::size_t queue) { books_[queue].excused = true; }
   [[nodiscard]] bool excused(std::size_t queue) const { return books_[queue].excused; }
   void count(const char* what) { ++counts_[what]; }
@@ -46,7 +48,9 @@ class QueueOracle {
   // From clients. `number` is 0 if the receipt names none.
   void on_receipt(std::size_t queue, MessageId id, std::uint64_t number);
   void on_refusal(std::size_t queue, MessageId id);
-  std::optional<MessageId> on_grant(std::size_t queue, const StreamKey& client, const queue::Grant& grant);
+  // `id` is empty if the message is none that was sent.
+  void on_grant(std::size_t queue, const StreamKey& client, queue::LeaseId lease,
+                std::optional<MessageId> id);
   void on_verdict(std::size_t queue, queue::LeaseId lease, MessageId id, queue::Action action,
                   queue::Verdict verdict);
 

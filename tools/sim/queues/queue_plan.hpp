@@ -2,7 +2,7 @@
 // The queues of a simulated world, their load, and the faults around them.
 #pragma once
 
-#include "overlay/queue/context.hpp"
+#include "overlay/queue/config.hpp"
 #include "overlay/queue/settings.hpp"
 #include "tools/sim/runner/scenario.hpp"
 
@@ -16,7 +16,7 @@ struct QueueSpec {
   Duration put_every{};  // at each producer; 0: there are none
   Duration workers_from{};
   std::string next{};      // the target of ack_and_put; empty: none
-  bool fed = false;        // the keepers receive a stream of events, as from a binding
+  bool fed = false;        // it is bound to a topic
   bool contested = false;  // two peers create it at the same moment
 };
 

@@ -1,60 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
-// One process as a producer and a worker of one queue. It reports every answer to the oracle.
+// One process as a producer and a worker of one queue. It reports every answer to the oracle. While the world
+// has faults, the worker also nacks, releases, extends, stalls and forgets.
 #pragma once
 
-#include "tools/sim/queues/queue_oracle.hpp"
+#include "tools/sim/process/program.hpp"
+#include "tools/sim/queues/queue_stage.hpp"
 
 namespace boato::sim {
 
-class QueueUser {
+class QueueUser final : public Program {
  public:
-  struct Role {
-    bool produces = false, works = false;
-    bool misbehaves = false;  // it also nacks, releases, extends, stalls and forgets
-  };
-  // Publishes a whole event in the queue's topic.
-  using Publish = std::function<std::optional<Seq>(Bytes event)>;
+  QueueUser(const QueueStage& stage, PeerCommon& peer, std::size_t queue, Rng rng)
+      : Program{peer}, stage_{stage}, queue_{queue}, rng_{rng} {}
 
-  QueueUser(QueueOracle& oracle, const QueueSpec& spec, Rng rng, Publish publish)
-      : oracle_{oracle}, spec_{spec}, rng_{rng}, publish_{std::move(publish)} {}
-
-  void on_ordered(const OrderedNotice& ordered);
-  void run(Time now, queue::Client& client, Role role);
-  // Puts a message that needs a keeper's verdict.
-  void put_probe(Time now, const queue::Client& client, MessageId id);
-  [[nodiscard]] Time next_deadline() const;
+  Async<> run() override;
+  // It will put this message, in a way that needs a keeper's verdict.
+  void probe(MessageId id) { probe_ = id; }
 
  private:
-  struct SentPut {
-    MessageId id = 0;
-    bool needs_verdict = false;
-    std::uint64_t number = 0;
-  };
-  struct Task {
-    queue::LeaseId lease = 0;
-    MessageId id = 0;
-    queue::Action action{};
-    Duration duration{};
-    bool passes_on = false;  // the acknowledgement is an ack_and_put
-  };
+  [[nodiscard]] bool produces() const;
+  [[nodiscard]] bool works() const;
+  // It returns when the queue was removed.
+  Async<> use(Queue queue);
+  void produce(const Queue& queue);
+  void put(const Queue& queue, MessageId id, PutOptions options);
+  void on_lease(const Queue& queue, Lease lease);
+  Async<> misbehave(Queue queue, Lease lease, MessageId id);
+  void acknowledge(Lease& lease, MessageId id);
+  [[nodiscard]] Lease::Done report(const Lease& lease, MessageId id, queue::Action action);
 
-  void put(Time now, const queue::Client& client, MessageId id, queue::Put options);
-  void produce(Time now, const queue::Client& client);
-  void take_answers(queue::Client& client);
-  void plan_work(Time now, queue::LeaseId lease, MessageId id, bool misbehaves);
-  void do_task(Time now, queue::Client& client, const Task& task);
-
-  QueueOracle& oracle_;
-  const QueueSpec& spec_;
-  const std::size_t queue_ = oracle_.index_of(spec_.name);
+  const QueueStage& stage_;
+  const std::size_t queue_;
+  const QueueSpec& spec_ = stage_.plan.queues[queue_];
   Rng rng_;
-  const Publish publish_;
-  const std::size_t capacity_ = 1 + rng_.below(6);
-  Time put_at_ = never;
-  std::map<Seq, SentPut> puts_;
-  std::multimap<Time, Task> tasks_;
-  std::map<queue::Ticket, Task> asked_;
-  queue::Ticket last_ticket_ = 0;
+  const bool is_producer_ = spec_.put_every > Duration{0} && rng_.chance(stage_.plan.user_share);
+  const bool is_worker_ = rng_.chance(stage_.plan.user_share);
+  // Such a worker leaves the extensions to its peer.
+  const bool is_renewed_ = rng_.chance(0.2);
+  const std::uint32_t capacity_ = 1 + static_cast<std::uint32_t>(rng_.below(6));
+  std::optional<Queue> next_;  // the target of ack_and_put
+  std::size_t puts_in_flight_ = 0;
+  MessageId probe_ = 0;
 };
 
 }  // namespace boato::sim

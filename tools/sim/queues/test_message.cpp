@@ -7,35 +7,29 @@
 
 namespace boato::sim {
 
-queue::Buffer event_for(MessageId id, std::uint64_t time_us) {
+TestMessage::TestMessage(MessageId id) : key(key_for(id) == 0 ? 0 : 1, static_cast<char>('a' + key_for(id))) {
   const std::uint64_t noise = mix(id + 1);
-  queue::Buffer payload(sizeof id + (noise % 64 == 0 ? 2000 : noise % 100),
-                        static_cast<std::byte>(noise >> 8));
+  payload.assign(sizeof id + (noise % 64 == 0 ? 2000 : noise % 100), static_cast<std::byte>(noise >> 8));
   put_be(payload.data(), id);
-  const std::array key{static_cast<std::byte>(key_for(id))};
-  std::array<std::byte, 16> room{};
-  wire::EventView event;
-  event.time_us = time_us;
-  event.payload = payload;
-  if (key_for(id) != 0) event.ext = Bytes{room}.first(*wire::encode_ext({{}, key}, room));
-  return queue::encode_event(event);
 }
 
+std::optional<MessageId> identify(std::string_view key, Bytes payload) {
+  if (payload.size() < sizeof(MessageId)) return std::nullopt;
+  const auto id = get_be<MessageId>(payload.data());
+  const TestMessage wanted{id};
+  if (key != wanted.key || !std::ranges::equal(payload, wanted.payload)) return std::nullopt;
+  return id;
+}
+
+// The ext of a message has its key and nothing else. Decoding drops the link to the previous batch.
 std::optional<MessageId> identify(const queue::Message& message) {
   const wire::EventView got = message.view();
-  if (got.payload.size() < sizeof(MessageId)) return std::nullopt;
-  const auto id = get_be<MessageId>(got.payload.data());
-  const queue::Buffer original = event_for(id, 0);
-  const wire::EventView wanted = queue::Message{original}.view();
-  // Decoding drops the link to the previous batch, which is no part of the message.
   wire::EventExt ext;
-  std::array<std::byte, 16> room{};
   if (!wire::decode_ext(got.ext, ext)) return std::nullopt;
-  const auto size = wire::encode_ext(ext, room);
-  if (!size || !std::ranges::equal(got.payload, wanted.payload) ||
-      !std::ranges::equal(Bytes{room}.first(*size), wanted.ext))
+  std::array<std::byte, 16> whole{}, only_key{};
+  if (!wire::encode_ext(ext, whole) || !wire::encode_ext({{}, ext.key}, only_key) || whole != only_key)
     return std::nullopt;
-  return id;
+  return identify(text(ext.key), got.payload);
 }
 
 }  // namespace boato::sim

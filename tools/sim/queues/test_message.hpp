@@ -5,6 +5,7 @@
 #include "overlay/queue/message.hpp"
 
 #include <optional>
+#include <string>
 
 namespace boato::sim {
 
@@ -12,9 +13,16 @@ using MessageId = std::uint64_t;
 
 // 0: the message has no key.
 [[nodiscard]] inline std::uint8_t key_for(MessageId id) { return static_cast<std::uint8_t>(mix(id) % 13); }
-// A whole event, as queue::Message holds it.
-[[nodiscard]] queue::Buffer event_for(MessageId id, std::uint64_t time_us);
-// Empty if the key or the payload was changed.
+
+struct TestMessage {
+  explicit TestMessage(MessageId id);
+
+  std::string key;
+  queue::Buffer payload;
+};
+
+// The result is empty if the key or the payload was changed.
+[[nodiscard]] std::optional<MessageId> identify(std::string_view key, Bytes payload);
 [[nodiscard]] std::optional<MessageId> identify(const queue::Message& message);
 
 }  // namespace boato::sim

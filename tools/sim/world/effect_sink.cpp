@@ -77,7 +77,6 @@ void EffectSink::log_send(LinkId link, Bytes envelope, std::size_t body_bytes) c
 void EffectSink::on_deliver(const Delivery& delivery) {
   hash(Effect::deliver, delivery.topic.raw(),
        std::uint64_t{delivery.index} << 32 | std::uint64_t{delivery.count} << 8 | delivery.hops);
-  if (Application* application = peer_.application()) return application->on_delivery(peer_.now(), delivery);
   const std::optional<Ghost::Heard> heard = to_.checkers.on_delivery(peer_, delivery);
   if (!heard) return;
   if (heard->first) to_.triggers.on_first_delivery(peer_);
@@ -100,7 +99,7 @@ void EffectSink::log_delivery(const Delivery& delivery) const {
 
 void EffectSink::on_gap(const GapNotice& gap) {
   hash(Effect::gap, gap.first.raw(), gap.last.raw());
-  if (peer_.application() || !to_.checkers.on_gap(peer_, gap)) return;
+  if (!to_.checkers.on_gap(peer_, gap)) return;
   if (gap.reader != ReaderId{})
     cluster_.readers.on_events(peer_.index(), gap.reader, {gap.publisher, gap.incarnation},
                                {gap.first, gap.last}, 0);
@@ -112,11 +111,6 @@ void EffectSink::on_gap(const GapNotice& gap) {
 
 void EffectSink::on_notice(const TopicNotice& notice) {
   hash(Effect::notice, notice.topic.raw(), static_cast<std::uint64_t>(notice.kind));
-  if (Application* application = peer_.application()) {
-    if (cluster_.trace.logs())
-      log("notice " + std::to_string(static_cast<int>(notice.kind)) + " " + notice.text);
-    return application->on_notice(notice);
-  }
   to_.checkers.on_notice(peer_, notice);
   to_.publishers.on_notice(peer_.index(), notice);
   cluster_.readers.on_notice(peer_.index(), notice);
@@ -129,13 +123,11 @@ void EffectSink::on_notice(const TopicNotice& notice) {
 
 void EffectSink::on_taken(const TakenNotice& receipt) {
   hash(Effect::taken, receipt.first.raw(), receipt.last.raw() << 8 | receipt.holders);
-  if (!peer_.application() || !peer_.application()->on_taken(receipt))
-    to_.checkers.on_receipt(peer_, receipt);
+  to_.checkers.on_receipt(peer_, receipt);
 }
 
 void EffectSink::on_ordered(const OrderedNotice& ordered) {
   hash(Effect::ordered, ordered.first.raw(), ordered.number);
-  if (Application* application = peer_.application()) return application->on_ordered(peer_.now(), ordered);
   to_.checkers.on_ordered(peer_, ordered);
   if (cluster_.trace.logs())
     log("ordered " + range_text(ordered.first, ordered.last) + " as " + std::to_string(ordered.number));

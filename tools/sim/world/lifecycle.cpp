@@ -62,7 +62,6 @@ void Lifecycle::start(std::uint32_t index) {
   if (const Disk* disk = cluster_.disks.find(index))
     peer.core().recover(peer.now(), disk->state(), cluster_.disks.open(index, peer.self().incarnation));
   cluster_.folders.restore(peer);
-  if (application_factory_) peer.set_application(application_factory_(index));
   cluster_.trace.mix(0, peer.self().incarnation.raw());
   cluster_.trace.log(index, "starts");
   seeds_.reset(peer);
@@ -74,8 +73,7 @@ void Lifecycle::start(std::uint32_t index) {
 }
 
 void Lifecycle::end_process(SimPeer& peer, bool power_loss) {
-  if (peer.application()) peer.application()->on_end();
-  peer.set_application(nullptr);
+  if (peer.whole()) peer.whole()->on_end();
   checkers_.on_process_end(peer);
   cluster_.network.transport().ended(cluster_.now(), peer.index(), power_loss);
   monitors_.on_process_end(peer);
@@ -99,7 +97,6 @@ void Lifecycle::leave(std::uint32_t index) {
   resume(index);
   peer.begin_leaving();
   checkers_.on_leave(peer);
-  if (peer.application()) peer.application()->finish(peer.now());
   if (peer.whole())
     peer.whole()->begin_close(leaving_time);
   else

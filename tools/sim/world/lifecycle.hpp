@@ -16,7 +16,6 @@ namespace boato::sim {
 
 class Lifecycle {
  public:
-  using ApplicationFactory = std::function<std::unique_ptr<Application>(std::uint32_t peer)>;
   using EngineFactory = std::function<std::unique_ptr<WholePeer>(const EffectTargets&, const SimPeer&, Rng)>;
 
   Lifecycle(Cluster& cluster, Checkers& checkers, Monitors& monitors, Stepper& stepper, NetworkInput& input,
@@ -29,9 +28,8 @@ class Lifecycle {
         clients_{clients},
         history_{history} {}
 
-  // Every process that starts from now on runs its own application. The world must have no topics.
-  void set_application_factory(ApplicationFactory factory) { application_factory_ = std::move(factory); }
-  // The same with an engine in place of the bare core.
+  // Every process that starts from now on runs an engine in place of the bare core. The world must have no
+  // topics.
   void set_engine_factory(EngineFactory factory) { engine_factory_ = std::move(factory); }
 
   // The new peer is down.
@@ -75,7 +73,6 @@ class Lifecycle {
   TopicClients& clients_;
   HistoryClients& history_;
   SeedLists seeds_{cluster_};
-  ApplicationFactory application_factory_;
   EngineFactory engine_factory_;
 };
 

@@ -16,9 +16,7 @@ constexpr Duration spinning_timer_delay = std::chrono::milliseconds{10};
 constexpr std::uint32_t peers_that_fit_cache = 200;
 
 Time process_deadline(const SimPeer& peer) {
-  if (const WholePeer* whole = peer.whole()) return whole->next_deadline();
-  return std::min(peer.core().next_deadline(),
-                  peer.application() ? peer.application()->next_deadline() : never);
+  return peer.whole() ? peer.whole()->next_deadline() : peer.core().next_deadline();
 }
 
 std::string overdue_module(const PeerCore& core, Time now) {
@@ -41,15 +39,11 @@ void Stepper::drain(const SimPeer& peer) {
 }
 
 void Stepper::finish_step(const SimPeer& peer) {
+  if (peer.whole() && peer.whole()->has_closed()) return cluster_.folders.store_changes(peer);
   if (WholePeer* whole = peer.whole())
     whole->step();
   else
     drain(peer);
-  if (Application* application = peer.application();
-      application && application->next_deadline() <= peer.now()) {
-    application->run(peer.now());
-    drain(peer);
-  }
   cluster_.folders.store_changes(peer);
   ++steps_;
   const std::uint32_t check_every = cluster_.options.check_every;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "tools/sim/programs/sim_ports.hpp"
+#include "tools/sim/process/sim_ports.hpp"
 
 #include "node/engine/delivery/subscription_state.hpp"
 

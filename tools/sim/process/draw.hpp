@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Random choices for plans and workers.
+// Random choices for plans and programs.
 #pragma once
 
 #include "overlay/base/rng.hpp"

@@ -2,7 +2,7 @@
 // The ports of an Engine in a simulated world.
 #pragma once
 
-#include "node/engine/engine_observer.hpp"
+#include "node/engine/base/engine_observer.hpp"
 #include "tools/sim/world/effect_sink.hpp"
 
 #include <deque>
