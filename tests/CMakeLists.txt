@@ -157,7 +157,9 @@ if(BOATO_BUILD_TESTS)
   boato_test(sim
     sim/baselines_test.cpp
     sim/crew_test.cpp
+    sim/engine_queue_test.cpp
     sim/engine_test.cpp
+    sim/engine_topic_test.cpp
     sim/gate_table_test.cpp
     sim/ghost_test.cpp
     sim/heap_test.cpp

@@ -88,48 +88,7 @@ TEST(Ordered, TwoPublishersAtOnceHaveOneOrderEverywhere) {
 }
 
 // Three of six keep the topic; the others have to fetch what they published themselves, too.
-TEST(Ordered, WhoReadsFromTheBeginningGetsItsOwnEventsToo) {
-  std::vector<Peer> peers;
-  peers.push_back(started());
-  while (peers.size() < 6) peers.push_back(joined(peers.front()));
-  opened(peers.front(), "t", total);
-  std::vector<std::string> all;
-  for (Peer& peer : peers) {
-    Topic topic = opened(peer, "t");
-    all.push_back("of " + std::to_string(all.size()));
-    ASSERT_TRUE(receipt(topic, all.back()));
-  }
-
-  for (Peer& peer : peers) {
-    Heard heard;
-    auto sub = peer.subscribe("t", {.from = Start::beginning()}, heard.handler());
-    ASSERT_TRUE(sub.has_value()) << sub.error().detail;
-    EXPECT_EQ(texts(heard.events(all.size())), all);
-  }
-}
-
 // One of them keeps the topic, or all do; the fourth does not.
-TEST(Ordered, WhoBeginsWithTheLastOnesGetsThoseAndWhatIsNew) {
-  std::vector<Peer> peers;
-  peers.push_back(started());
-  while (peers.size() < 4) peers.push_back(joined(peers.front()));
-  Topic topic = opened(peers.front(), "t", total);
-  for (const char* key : {"x", "y", "x", "z", "z"})
-    ASSERT_TRUE(topic.publish(bytes(key), {.key = key})->wait(patience));
-
-  std::vector<Heard> last_two(peers.size()), newest(peers.size());
-  for (std::size_t i = 0; i < peers.size(); ++i) {
-    auto two = peers[i].subscribe("t", {.from = Start::events(2)}, last_two[i].handler());
-    EXPECT_THAT(numbered(last_two[i].events(2)), ElementsAre("4 z", "5 z"));
-    ASSERT_TRUE(last_two[i].wait_status(Status::Kind::live));
-    two->cancel();
-    auto each = peers[i].subscribe("t", {.from = Start::last()}, newest[i].handler());
-    ASSERT_TRUE(newest[i].wait_status(Status::Kind::live));
-    EXPECT_THAT(numbered(newest[i].events(3)), ElementsAre("2 y", "3 x", "5 z"));
-    each->cancel();
-  }
-}
-
 TEST(Ordered, WhatNeedsNumbersIsRefusedWithoutThem) {
   Peer a = started();
   Topic plain = opened(a, "plain");

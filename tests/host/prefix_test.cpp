@@ -102,17 +102,6 @@ TEST(ImplicitTopics, ALatePatternJoinsMoreThanTheControlQueueHolds) {
   for (const Dropped& drop : b.drops()) EXPECT_NE(drop.reason, "queue_full");
 }
 
-TEST(IdleTopics, MakeRoomAndContinueTheirIdsWhenOpenedAgain) {
-  Peer a = started({.set = {{"limits.topics_max", "4"}}});
-  std::set<std::uint64_t> ids;
-  for (const char* name : {"t", "u", "v", "w", "x", "t"}) {
-    Topic topic = opened(a, name);
-    const Receipt receipt = publish_and_wait(topic, "x");
-    if (topic.name() == "t") ids.insert(receipt.id.seq);
-  }
-  EXPECT_THAT(ids, UnorderedElementsAre(1, 2));
-}
-
 TEST(IdleTopics, StayWhileTheApplicationHoldsThem) {
   Peer a = started({.set = {{"limits.topics_max", "1"}}});
   Topic held = opened(a, "t");

@@ -20,8 +20,8 @@ class Queues : public testing::Test {
     const auto sent = into.put(bytes(text), options);
     return sent ? sent->wait(patience) : sent.error();
   }
-  Subscription member(const SubscribeOptions& options, std::function<void(const Item&)> handler = {}) {
-    auto subscription = peer_.subscribe("t", options, std::move(handler));
+  Subscription member(const SubscribeOptions& options) {
+    auto subscription = peer_.subscribe("t", options);
     EXPECT_TRUE(subscription.has_value()) << (subscription ? "" : subscription.error().detail);
     return subscription ? std::move(*subscription) : Subscription{};
   }
@@ -49,20 +49,6 @@ class Queues : public testing::Test {
   Queue queue_ = declared(peer_, "q", {.lease = std::chrono::hours{1}});
 };
 
-TEST_F(Queues, ADroppedLeaseIsATryAndAReleasedOneIsNot) {
-  ASSERT_TRUE(put(queue_, "x").has_value());
-  EXPECT_EQ(queue_.get(patience)->tries(), 1U);
-  auto second = queue_.get(patience);
-  EXPECT_EQ(second->tries(), 2U);
-  second->release();
-  auto third = queue_.get(patience);
-  EXPECT_EQ(third->tries(), 2U);
-  EXPECT_EQ(third->event().text(), "x");
-  EXPECT_TRUE(third->ack(patience).has_value());
-  EXPECT_EQ(code(third->ack(patience)), Errc::fenced);
-  EXPECT_EQ(code(second->ack(patience)), Errc::fenced);
-}
-
 TEST_F(Queues, MessagesOnTheirWayToAClosingPeerHaveHadNoTry) {
   constexpr std::uint32_t count = 16;
   for (std::uint32_t i = 0; i < count; ++i) ASSERT_TRUE(put(queue_, std::string(500'000, 'x')).has_value());
@@ -80,13 +66,6 @@ TEST_F(Queues, MessagesOnTheirWayToAClosingPeerHaveHadNoTry) {
   EXPECT_EQ(queue_.info(patience)->redelivered, 0U);
 }
 
-TEST_F(Queues, GetWithoutTimeTakesAWaitingMessageAndLeavesNoCredit) {
-  EXPECT_EQ(code(queue_.get(Duration{0})), Errc::timeout);
-  ASSERT_TRUE(put(queue_, "x").has_value());
-  Queue elsewhere = *seed_.queue("q", std::nullopt, patience);
-  EXPECT_EQ(elsewhere.get(patience)->tries(), 1U);
-}
-
 TEST_F(Queues, AckAndPutOfAnEndedLeasePutsNothing) {
   Queue next = declared(peer_, "next");
   ASSERT_TRUE(put(queue_, "x").has_value());
@@ -101,39 +80,6 @@ TEST_F(Queues, AckAndPutOfAnEndedLeasePutsNothing) {
   EXPECT_EQ(result->event().key(), "k");
   EXPECT_NE(result->event().find("n"), nullptr);
   EXPECT_EQ(next.info(patience)->put, 1U);
-}
-
-TEST_F(Queues, WaitAndCallbackGetTheSameVerdict) {
-  Queue small = declared(peer_, "small", {.depth_max = 1});
-  const auto first = put(small, "1", {.once = "k"});
-  std::promise<Errc> called;
-  PutOptions options;
-  options.publish.on_receipt = [&](const Result<Receipt>& receipt) { called.set_value(code(receipt)); };
-  EXPECT_EQ(code(put(small, "2", options)), Errc::queue_full);
-  EXPECT_EQ(called.get_future().get(), Errc::queue_full);
-  const auto repeated = put(small, "3", {.once = "k"});
-  EXPECT_TRUE(repeated->duplicate);
-  EXPECT_EQ(repeated->id, first->id);
-}
-
-TEST_F(Queues, NotifyHoldsAtMostItsWindowAndAPausedOneTakesNothing) {
-  for (const char* text : {"1", "2", "3", "4"}) ASSERT_TRUE(put(queue_, text).has_value());
-  Heard heard;
-  std::vector<Lease> leases;
-  auto consumer = queue_.notify(
-      [&](Lease lease) {
-        leases.push_back(std::move(lease));
-        heard.add(leases.back().event());
-      },
-      2);
-  heard.events(2);
-  EXPECT_EQ(*queue_.poll(patience), 2U);
-  consumer->pause();
-  ASSERT_TRUE(leases[0].ack(patience).has_value());
-  EXPECT_EQ(*queue_.poll(patience), 2U);
-  consumer->resume();
-  EXPECT_THAT(texts(heard.events(3)), testing::ElementsAre("1", "2", "3"));
-  consumer->cancel();
 }
 
 TEST_F(Queues, HandlesAndLeasesOutliveTheirPeer) {
@@ -167,21 +113,6 @@ TEST_F(Queues, AGroupMemberGetsTheNextEventOfAKeyOnlyAfterItsCommit) {
   pollfd readable{manual.poll_fd(), POLLIN, 0};
   EXPECT_EQ(::poll(&readable, 1, 60'000), 1);
   EXPECT_EQ(next_text(manual), "a2");
-}
-
-TEST_F(Queues, AnUncommittedEventGoesToTheNextMemberAndOneCommittedBeforeDoesNot) {
-  Subscription after = member({.group = "g"});
-  publish("1", "k");
-  publish("2", "k");
-  EXPECT_EQ(next_text(after), "1");
-  after.cancel();
-  Subscription before = member({.commit = Commit::before, .group = "g"});
-  EXPECT_EQ(next_text(before), "1");
-  before.cancel();
-  Heard heard;
-  const Subscription handled = member({.group = "g"}, heard.handler());
-  publish("3", "k");
-  EXPECT_THAT(texts(heard.events(2)), testing::ElementsAre("2", "3"));
 }
 
 TEST(VerdictBook, ALaterVerdictDoesNotOvertakeOneThatWaitsForTheDeliveryThread) {
