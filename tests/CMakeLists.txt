@@ -299,6 +299,7 @@ if(BOATO_BUILD_TESTS)
     store/fault_disk.cpp
     store/fault_vfs.cpp
     store/full_disk_test.cpp
+    store/json_filter_test.cpp
     store/kill_test.cpp
     store/log_store_test.cpp
     store/orders_test.cpp

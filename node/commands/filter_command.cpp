@@ -81,7 +81,7 @@ std::string reason_for(const ExplainedPart& part, const Subject& subject) {
          "' makes it a number";
 }
 
-// A value of the payload may be absent only because the payload was not read that far. Says so in `part`, and
+// A value of the payload may be absent only because the payload is not JSON. Says so in `part`, and
 // returns the cause.
 std::string mark_unread(ExplainedPart& part, const Subject& subject, const ReadEvent& event) {
   const auto condition = Predicate::parse(part.text);

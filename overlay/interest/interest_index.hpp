@@ -14,6 +14,7 @@
 #include "overlay/interest/conjunctions.hpp"
 #include "overlay/interest/filed.hpp"
 #include "overlay/interest/hash_table.hpp"
+#include "overlay/interest/payload_values.hpp"
 #include "overlay/interest/predicate.hpp"
 #include "overlay/interest/range_list.hpp"
 
@@ -101,6 +102,7 @@ class InterestIndex {
   HashTable slot_table_, value_table_;
   std::vector<std::uint32_t> reserved_slots_;  // but for those of the payload's values
   std::size_t payload_slots_ = 0;
+  PayloadNames payload_names_;
   Bucket always_;
   // Of match().
   std::vector<Extent> has_{{0, 0}};  // by coordinate; empty between events but the first

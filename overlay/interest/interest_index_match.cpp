@@ -64,8 +64,10 @@ void InterestIndex::match(const Subject& subject, std::vector<InterestId>& out) 
   ++epoch_;
   inexact_ = false;
   see_all(subject.attributes, Reserved::none);
-  if (payload_slots_ > 0 && subject.event && subject.event->payload)
-    see_all(subject.event->payload->list(), Reserved::payload);
+  // One pass over a large payload also finds the names that no slot has.
+  if (PayloadValues* payload = subject.event ? subject.event->payload : nullptr;
+      payload && (payload_slots_ > 0 || (payload->is_large() && !payload_names_.empty())))
+    see_all(payload->list(payload_names_), Reserved::payload);
   for (const std::uint32_t slot : reserved_slots_)
     see(slot, find(subject, {slots_[slot].name, slots_[slot].reserved}));
   candidates_.resize(entries_.size() + 1);

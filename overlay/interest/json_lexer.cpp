@@ -5,7 +5,7 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cmath>
+#include <limits>
 #include <system_error>
 
 namespace boato {
@@ -44,11 +44,26 @@ char* put_utf8(char* out, std::uint32_t point) {
   return out;
 }
 
+// The value of a number that is too large or too small for a double. `exponent` is empty, or starts with `e`.
+double beyond_doubles(std::string_view mantissa, std::string_view exponent) {
+  constexpr std::int64_t power_max = std::int64_t{1} << 40;  // above the length of any payload
+  std::int64_t power = 0;
+  for (const char c : exponent)
+    if (is_digit(c)) power = std::min(10 * power + (c - '0'), power_max);
+  if (exponent.find('-') != std::string_view::npos) power = -power;
+  const std::size_t first = mantissa.find_first_of("123456789");
+  const std::size_t point = std::min(mantissa.find('.'), mantissa.size());
+  const bool is_large = first != std::string_view::npos &&
+                        power + static_cast<std::int64_t>(point) > static_cast<std::int64_t>(first);
+  const double size = is_large ? std::numeric_limits<double>::infinity() : 0;
+  return mantissa.starts_with('-') ? -size : size;
+}
+
 }  // namespace
 
 JsonWord JsonLexer::next() {
   while (at_ != end_ && is_space(*at_)) ++at_;
-  if (at_ == end_) return cut_ ? JsonWord::cut : JsonWord::end;
+  if (at_ == end_) return JsonWord::end;
   switch (*at_) {
     case '{': return ++at_, JsonWord::open_object;
     case '}': return ++at_, JsonWord::close_object;
@@ -66,7 +81,7 @@ JsonWord JsonLexer::next() {
 
 JsonWord JsonLexer::literal(std::string_view word, Value value) {
   const std::string_view rest{at_, static_cast<std::size_t>(end_ - at_)};
-  if (!rest.starts_with(word)) return word.starts_with(rest) ? short_of() : JsonWord::bad;
+  if (!rest.starts_with(word)) return JsonWord::bad;
   at_ += word.size();
   value_ = value;
   return JsonWord::scalar;
@@ -79,38 +94,33 @@ JsonWord JsonLexer::number() {
     while (at_ != end_ && is_digit(*at_)) ++at_;
     return at_ != from;
   };
-  const auto missing = [&] { return at_ == end_ ? short_of() : JsonWord::bad; };
   if (*at_ == '-') ++at_;
   if (at_ != end_ && *at_ == '0')
     ++at_;  // nothing follows a leading zero
   else if (!digits())
-    return missing();
+    return JsonWord::bad;
   const char* mantissa = at_;
   bool whole = true;
   if (at_ != end_ && *at_ == '.') {
     whole = false;
     ++at_;
-    if (!digits()) return missing();
+    if (!digits()) return JsonWord::bad;
     mantissa = at_;
   }
   if (at_ != end_ && (*at_ == 'e' || *at_ == 'E')) {
     whole = false;
     ++at_;
     if (at_ != end_ && (*at_ == '+' || *at_ == '-')) ++at_;
-    if (!digits()) return missing();
+    if (!digits()) return JsonWord::bad;
   }
-  if (at_ == end_ && cut_) return JsonWord::cut;
   std::int64_t integer = 0;
   if (whole && std::from_chars(begin, at_, integer).ec == std::errc{}) {
     value_ = integer;
     return JsonWord::scalar;
   }
-  // Libraries differ in what they say of a number too small for a double: here it has no value.
   double real = 0;
-  const bool fits = std::from_chars(begin, at_, real).ec == std::errc{} && std::isfinite(real);
-  const bool vanished =
-      real == 0 && std::any_of(begin, mantissa, [](char c) { return is_digit(c) && c != '0'; });
-  value_ = fits && !vanished ? Value{real} : Value{};
+  const bool fits = std::from_chars(begin, at_, real).ec == std::errc{};
+  value_ = fits ? real : beyond_doubles({begin, mantissa}, {mantissa, at_});
   return JsonWord::scalar;
 }
 
@@ -126,7 +136,7 @@ JsonWord JsonLexer::string() {
     escaped = true;
     if (++at_ == end_) break;
   }
-  if (at_ == end_) return short_of();
+  if (at_ == end_) return JsonWord::bad;
   const std::string_view raw{begin, static_cast<std::size_t>(at_++ - begin)};
   if (bits >= 0x80 && !is_utf8(raw)) return JsonWord::bad;
   if (escaped) return unescape(raw) ? JsonWord::string : JsonWord::bad;
@@ -158,17 +168,19 @@ bool JsonLexer::unescape(std::string_view raw) {
   return true;
 }
 
-// Behind \u: a code point, which may take two halves (surrogates). One half alone is no text.
+// Behind \u: a code point, which may take two halves (surrogates). JSON allows one half alone, which is no
+// text and becomes the replacement character.
 bool JsonLexer::unicode(const char*& from, const char* end) {
   std::uint32_t point = hex4(from, end);
-  if (point > 0xffff || (point >= 0xdc00 && point < 0xe000)) return false;
-  if (point >= 0xd800 && point < 0xdc00) {
-    if (end - from < 2 || from[0] != '\\' || from[1] != 'u') return false;
-    from += 2;
-    const std::uint32_t low = hex4(from, end);
-    if (low < 0xdc00 || low > 0xdfff) return false;
-    point = 0x10000 + ((point - 0xd800) << 10) + (low - 0xdc00);
+  if (point > 0xffff) return false;
+  if (point >= 0xd800 && point < 0xdc00 && end - from >= 2 && from[0] == '\\' && from[1] == 'u') {
+    const char* behind = from + 2;
+    if (const std::uint32_t low = hex4(behind, end); low >= 0xdc00 && low < 0xe000) {
+      point = 0x10000 + ((point - 0xd800) << 10) + (low - 0xdc00);
+      from = behind;
+    }
   }
+  if (point >= 0xd800 && point < 0xe000) point = 0xfffd;
   room_ = put_utf8(room_, point);
   return true;
 }

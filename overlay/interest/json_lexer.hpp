@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The words of a JSON text (RFC 8259), strictly, out of its beginning. Why not a library: this runs at every
+// The words of a JSON text (RFC 8259), strictly. Why not a library: this runs at every
 // peer, on strangers' bytes, and must find the same everywhere, down to where a number no longer fits; and
 // the core depends on no library that reads JSON. tests/fuzz/payload.cpp compares it with one that does.
 #pragma once
@@ -21,18 +21,17 @@ enum class JsonWord : std::uint8_t {
   string,
   scalar,  // a number, true, false or null
   end,
-  cut,  // the text goes on behind what is read, perhaps this very word
   bad,
 };
 
 class JsonLexer {
  public:
-  // `cut`: the text goes on. Strings with escapes are written to `room`, which takes as much as the text has.
-  JsonLexer(std::string_view text, bool cut, char* room)
-      : at_{text.data()}, end_{text.data() + text.size()}, room_{room}, cut_{cut} {}
+  // Strings with escapes are written to `room`, which takes as much as the text has.
+  JsonLexer(std::string_view text, char* room)
+      : at_{text.data()}, end_{text.data() + text.size()}, room_{room} {}
 
   JsonWord next();
-  // Of the last string or scalar. Empty for null, and for a number that neither 64 bits nor a double hold.
+  // Of the last string or scalar. Empty for null. A number beyond the range of a double is infinite, or 0.
   [[nodiscard]] const Value& value() const { return value_; }
   // The bytes that next() has not passed yet.
   [[nodiscard]] std::size_t left() const { return static_cast<std::size_t>(end_ - at_); }
@@ -41,14 +40,12 @@ class JsonLexer {
   JsonWord string();
   JsonWord number();
   JsonWord literal(std::string_view word, Value value);
-  [[nodiscard]] JsonWord short_of() const { return cut_ ? JsonWord::cut : JsonWord::bad; }
   bool unescape(std::string_view raw);
   bool unicode(const char*& from, const char* end);
 
   const char* at_;
   const char* end_;
   char* room_;
-  bool cut_;
   Value value_;
 };
 

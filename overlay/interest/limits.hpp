@@ -13,13 +13,9 @@ inline constexpr std::size_t predicate_depth_max = 6;     // of AND and OR insid
 inline constexpr std::size_t predicate_nesting_max = 64;  // parentheses, NOT and signs: the parser's stack
 // Nanoseconds at the worst, by the table in program.cpp.
 inline constexpr std::uint32_t predicate_cost_max = 20'000;
-// Of an event's string or bytes: what a cost counts on (wire::attribute_value_bytes_max).
+// Of an attribute's string or bytes: what a cost counts on (wire::attribute_value_bytes_max). A longer string
+// of a payload costs more in proportion.
 inline constexpr std::size_t predicate_value_bytes = 1024;
 inline constexpr std::size_t predicate_name_bytes_max = 64;  // as of attributes
-
-// What is read of a JSON payload: the same at every peer, or they would disagree on who wants an event.
-inline constexpr std::size_t payload_bytes_read = 4096;
-inline constexpr std::size_t payload_values_max = 128;
-inline constexpr std::size_t payload_depth_max = 16;  // of objects and arrays inside each other
 
 }  // namespace boato

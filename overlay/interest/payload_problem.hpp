@@ -6,8 +6,7 @@
 
 namespace boato {
 
-// Why PayloadValues does not read all of a JSON payload: a syntax error with its position, or a limit. Empty
-// if it reads all of it.
+// The syntax error of a payload, with its position. Empty if the payload is JSON.
 [[nodiscard]] std::string payload_problem(std::string_view payload);
 
 }  // namespace boato

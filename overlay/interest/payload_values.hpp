@@ -1,40 +1,60 @@
 // SPDX-License-Identifier: Apache-2.0
 // The values in an event's JSON payload, as predicates name them: $payload.item.price, $payload.tags.0, and
-// $payload for a payload that is one value. Read when the first predicate asks, once however many ask.
-// Read are the first bytes, values and levels (limits.hpp); what stands behind them is missing. All is
-// missing if the content type is not JSON, or what is read is not.
+// $payload for a payload that is one value. All are missing unless the content type and the whole payload are
+// JSON. Of two values under one path, the first counts.
+//
+// A small payload is read once, when the first predicate asks, and all its values are kept. The list of all
+// values of a large one could take 30 times its size, so it keeps only those that were asked for. A question
+// about further names then takes another pass.
 #pragma once
 
 #include <boato/types.hpp>
 
+#include <forward_list>
+#include <functional>
+#include <map>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
 namespace boato {
 
+// Paths, each with the number of predicates that name it.
+using PayloadNames = std::map<std::string, std::size_t, std::less<>>;
+
 class PayloadValues {
  public:
+  static constexpr std::size_t small_bytes_max = 4096;
+
   // From here on about this event. Reads nothing yet; type and payload outlive the questions.
   void look_at(std::string_view type, std::string_view payload) {
     type_ = type;
     payload_ = payload;
     read_ = false;
   }
-  // By rising name, each once. Valid until look_at(). Warm, nothing is allocated.
-  [[nodiscard]] std::span<const Attribute> list() {
-    if (!read_) read();
-    return list_;
-  }
+  // The results of these two functions are valid until look_at(), but the span only until the next call. A
+  // small payload allocates nothing once the buffers are warm.
+  [[nodiscard]] Value find(std::string_view name);
+  // By rising name, each once. It has the values of `wanted`, and perhaps others.
+  [[nodiscard]] std::span<const Attribute> list(const PayloadNames& wanted);
+
+  [[nodiscard]] bool is_large() const { return payload_.size() > small_bytes_max; }
   [[nodiscard]] bool was_read() const { return read_; }
 
  private:
-  void read();
+  void begin();
+  void read_all();
+  // The names rise, and none is in the list.
+  void read_only(std::span<const std::string_view> names);
+  [[nodiscard]] const Attribute* known(std::string_view name) const;
 
   std::string_view type_, payload_;
   bool read_ = true;
+  bool is_complete_ = true;  // A name that the list lacks has no value.
   std::vector<Attribute> list_;
-  std::vector<char> room_;  // names, and strings that were written with escapes
+  std::vector<char> names_, unescaped_;    // of a small payload
+  std::forward_list<std::string> copies_;  // the names and strings of a large one
 };
 
 // application/json or ...+json, whatever its parameters.

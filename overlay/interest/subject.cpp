@@ -46,7 +46,7 @@ Value find(const EventFacts& event, const FieldName& name) {
     case Reserved::key: return text(event.key);
     case Reserved::type: return text(event.type);
     case Reserved::size: return event.size;
-    case Reserved::payload: return event.payload ? find(event.payload->list(), name.text) : Value{};
+    case Reserved::payload: return event.payload ? event.payload->find(name.text) : Value{};
     case Reserved::level: break;
   }
   return level(event.topic,

@@ -69,9 +69,7 @@ TEST(Payload, ThatIsNoJsonHasNoValues) {
                            R"({'a':1})",
                            R"({"a":1,"b":"\x"})",
                            R"({"a":1,"b":"\u12g4"})",
-                           R"({"a":1,"b":"\ud800"})",
-                           R"({"a":1,"b":"\udc00"})",
-                           R"({"a":1,"b":"\ud800\u0041"})",
+                           R"({"a":1,"b":"\ud800\u00"})",
                            "{\"a\":1,\"b\":\"\n\"}",
                            "{\"a\":1,\"b\":\"\xff\"}",
                            "{\"a\":1,\"b\":\"\xc0\xaf\"}",
@@ -82,59 +80,82 @@ TEST(Payload, ThatIsNoJsonHasNoValues) {
                            R"({"a":1]})",
                            R"({1:1})",
                            "1 2",
-                           "\xef\xbb\xbf{\"a\":1}"})
+                           "\xef\xbb\xbf{\"a\":1}"}) {
     EXPECT_THAT(values(text), IsEmpty()) << text;
+    EXPECT_EQ(asked("$payload.0 = 1", "[1," + nested(40, text) + "]"), unknown) << text;
+    EXPECT_EQ(asked("$payload.0 = 1", "[1," + std::string(5000, ' ') + text + "]"), unknown) << text;
+  }
 }
 
 TEST(Payload, GivesStringsAsTheyAreMeant) {
   EXPECT_EQ(asked(R"($payload.s = 'a"b/é€😀')", R"({"s":"a\"b\/\u00e9\u20ac\ud83d\ude00"})"), yes);
+  EXPECT_EQ(asked("$payload = '\uFFFDA\uFFFD\uFFFD'", R"("\ud800\u0041\udc00\ud800")"), yes);
   EXPECT_EQ(asked("$payload.ab = 1", R"({"\u0061b":1})"), yes);
   EXPECT_EQ(asked("`$payload.room no` = 5", R"({"room no":5})"), yes);
 }
 
 TEST(Payload, HoldsWholeNumbersOf64BitsExactlyAndOthersAsDoubles) {
-  EXPECT_EQ(
-      values("[9223372036854775807, -9223372036854775808, 9223372036854775808, 1E2, -0, 1e999, 1e-999]"),
-      (NamedValues{{"$payload.0", "9223372036854775807"},
-                   {"$payload.1", "-9223372036854775808"},
-                   {"$payload.2", "9223372036854775808.0"},
-                   {"$payload.3", "100.0"},
-                   {"$payload.4", "0"},
-                   {"$payload.5", ""},
-                   {"$payload.6", ""}}));
+  EXPECT_EQ(values("[9223372036854775807, -9223372036854775808, 9223372036854775808, 1E2, -0]"),
+            (NamedValues{{"$payload.0", "9223372036854775807"},
+                         {"$payload.1", "-9223372036854775808"},
+                         {"$payload.2", "9223372036854775808.0"},
+                         {"$payload.3", "100.0"},
+                         {"$payload.4", "0"}}));
+  const std::string zeros(400, '0');
+  for (const std::string& large :
+       {std::string{"1e999"}, "1" + zeros, "1" + zeros + "e-9", "0.01e" + std::string(30, '9')}) {
+    EXPECT_EQ(asked("$payload > 1e308", large), yes) << large;
+    EXPECT_EQ(asked("$payload < -1e308", "-" + large), yes) << large;
+  }
+  for (const std::string& small :
+       {std::string{"1e-999"}, "0." + zeros + "1", "0." + zeros + "1e+9", "0e" + std::string(30, '9')})
+    EXPECT_EQ(asked("$payload = 0", small), yes) << small;
   EXPECT_EQ(asked("$payload = 0.1", "0.1" + std::string(4000, '0')), yes);
 }
 
-TEST(Payload, DoesNotChooseBetweenTwoValuesOfOneName) {
-  EXPECT_EQ(values(R"({"a":1,"b":2,"a":3,"c":{"d":1},"c.d":2})"), (NamedValues{{"$payload.b", "2"}}));
+TEST(Payload, TakesTheFirstOfTwoValuesOfOneName) {
+  const std::string text = R"({"a":1,"b":null,"a":3,"c":{"d":1},"c.d":2,"b":2})";
+  const NamedValues first{{"$payload.a", "1"}, {"$payload.b", ""}, {"$payload.c.d", "1"}};
+  EXPECT_EQ(values(text), first);
+  EXPECT_EQ(values(text + std::string(5000, ' '), first), first);
 }
 
-TEST(Payload, IsReadUpToItsLimits) {
-  const std::string filler(payload_bytes_read - 20, 'x');
-  EXPECT_EQ(asked("$payload.a = 1", R"({"a":1,"f":")" + filler + filler + R"("})"), yes);
-  EXPECT_EQ(asked("$payload.a IS NULL", R"({"f":")" + filler + R"(","a":1234567890})"), yes);
-  EXPECT_EQ(asked("$payload.a = 1", nested(payload_depth_max - 1, "1")), unknown);
-  EXPECT_EQ(values(nested(payload_depth_max, "1")).size(), 1U);
-  EXPECT_THAT(values(nested(payload_depth_max + 1, "1")), IsEmpty());
-  EXPECT_THAT(values(std::string(100'000, '[')), IsEmpty());
-  std::string many = "[0";
-  for (std::size_t i = 1; i < 2 * payload_values_max; ++i) many += ",1";
-  EXPECT_EQ(values(many + "]").size(), payload_values_max);
-  EXPECT_EQ(values(R"({"a":")" + std::string(predicate_value_bytes + 1, 'x') + R"(","b":1})"),
-            (NamedValues{{"$payload.a", ""}, {"$payload.b", "1"}}));
+TEST(Payload, IsReadWhateverItsSizeAndNesting) {
+  for (const std::size_t size : {200U, 1500U, 1U << 20}) {
+    const std::string text = '"' + std::string(size, 'x') + R"(\n!")";
+    EXPECT_EQ(asked("$payload.a = 1 AND $payload.s LIKE 'x%_!'", R"({"s":)" + text + R"(,"a":1})"), yes);
+    EXPECT_EQ(asked("$payload.s IS NULL", R"({"s":)" + text + "}"), no);
+    std::string many = "[";
+    for (std::size_t i = 0; i < size; ++i) many += "0,";
+    EXPECT_EQ(asked("$payload." + std::to_string(size) + " = 7", many + "7]"), yes);
+    EXPECT_EQ(asked("$payload.1 = 7", "[" + std::string(size, '[') + std::string(size, ']') + ",7]"), yes);
+    EXPECT_EQ(asked("$payload.0 = 7", "[7," + std::string(size, '[')), unknown);
+  }
+  EXPECT_EQ(values(nested(28, "1")).size(), 1U);
   EXPECT_EQ(values(R"({")" + std::string(predicate_name_bytes_max, 'x') + R"(":{"c":1},"b":1})"),
             (NamedValues{{"$payload.b", "1"}}));
 }
 
-// Each beginning of a text that goes on gives what is whole in it, and no half word.
-TEST(Payload, GivesNoHalfValueAtTheLastByteRead) {
-  const std::string text = R"({"a":123,"b":"x\u00e9y","c":true,"d":[null,-1.5e3],"e":0})";
-  for (std::size_t shown = 0; shown <= text.size(); ++shown) {
-    const std::string payload = std::string(payload_bytes_read - shown, ' ') + text + " ";
-    const auto expected = PayloadOracle::read(payload);
-    EXPECT_EQ(values(payload), expected.value_or(values(payload))) << text.substr(0, shown);
-    for (const auto& [name, value] : values(payload)) EXPECT_EQ(value, values(text).at(name));
-  }
+TEST(Payload, ThatIsLargeIsReadOnceForAllPredicatesOfAnIndex) {
+  InterestIndex index{1};
+  index.add(parsed("$payload.a = 1"));
+  index.add(parsed("$payload.b IS NULL AND $payload.c LIKE '%x'"));
+  index.remove(index.add(parsed("$payload.d = 4 AND $payload.a = 1")));
+  const std::string payload = std::string(5000, ' ') + R"({"a":1,"c":"\tx","d":4})";
+  PayloadValues reader;
+  reader.look_at("application/json", payload);
+  const EventFacts event{.payload = &reader};
+  std::vector<InterestId> out;
+  InterestIndex unmatched{1};
+  unmatched.add(parsed("n = 1 AND $payload.e IS NULL"));
+
+  unmatched.match({{}, &event}, out);
+  EXPECT_EQ(reader.list({}).size(), 1U);
+  index.match({{}, &event}, out);
+
+  EXPECT_EQ(out.size(), 2U);
+  EXPECT_EQ(reader.list({}).size(), 4U);
+  EXPECT_EQ(std::get<std::int64_t>(reader.find("$payload.d")), 4);
 }
 
 TEST(Payload, ReadsWhatAnotherReaderReads) {
@@ -150,10 +171,12 @@ TEST(Payload, ReadsWhatAnotherReaderReads) {
       else
         text.insert(at, 1, "{}[],:\"\\ue1-.0 n"[rng.below(16)]);
     }
-    if (rng.below(8) == 0) text.insert(0, payload_bytes_read - rng.below(text.size() + 1), ' ');
+    if (rng.below(8) == 0) text = "[1," + nested(24 + rng.below(4), text) + "]";
+    if (rng.below(8) == 0)
+      text.insert(0, PayloadValues::small_bytes_max - rng.below(text.size() + 1) % 99, ' ');
     const auto expected = PayloadOracle::read(text);
     if (!expected) continue;
-    ASSERT_EQ(values(text), *expected) << seed << ": " << text;
+    ASSERT_EQ(values(text, *expected), *expected) << seed << ": " << text;
     ++compared;
     read += expected->size();
   }

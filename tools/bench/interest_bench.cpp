@@ -153,7 +153,7 @@ void payload_row(const char* what, const std::string& payload) {
 void payloads() {
   const auto many = [](const std::string& name, const std::string& value) {
     std::string text = R"({"price":0.5)";
-    for (int i = 100; text.size() + name.size() + value.size() + 10 < payload_bytes_read; ++i)
+    for (int i = 100; text.size() + name.size() + value.size() + 10 < PayloadValues::small_bytes_max; ++i)
       text += ",\"" + name + std::to_string(i) + "\":" + value;
     return text + "}";
   };
@@ -175,6 +175,12 @@ void payloads() {
         for (int i = 0; i < 670; ++i) text += "\\u00e9";
         return text;
       }() + "\"}");
+  for (const std::size_t bytes : {16U << 10, 128U << 10, 1U << 20}) {
+    std::string text = "{";
+    for (int i = 0; text.size() < bytes; ++i)
+      text += "\"link" + std::to_string(i) + R"(":{"url":"https://code.example/api/entries","id":12345},)";
+    payload_row("a webhook with its price at the end", text + R"("price":0.5})");
+  }
 }
 
 void cost_row(const char* what, const std::string& text, const std::vector<Attribute>& list) {

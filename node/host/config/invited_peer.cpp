@@ -30,7 +30,7 @@ std::string invitation_bytes(std::string_view base64) {
 std::map<std::string, std::string> invitation_fields(const std::string& object) {
   std::map<std::string, std::string> fields;
   std::string room(object.size(), '\0'), name, last;
-  JsonLexer lexer{object, false, room.data()};
+  JsonLexer lexer{object, room.data()};
   for (JsonWord word = lexer.next(); word < JsonWord::end; word = lexer.next()) {
     if (word == JsonWord::string) {
       last = std::get<std::string_view>(lexer.value());
