@@ -9,6 +9,14 @@
 namespace boato {
 namespace {
 
+// A string of a payload can be as long as the payload.
+std::string shown(const Value& value) {
+  const auto* text = std::get_if<std::string_view>(&value);
+  if (text && text->size() > predicate_value_bytes)
+    return "a string of " + std::to_string(text->size()) + " bytes";
+  return to_text(literal_of(value));
+}
+
 void walk(const Expression& e, const Subject& subject, std::size_t depth, std::vector<ExplainedPart>& out) {
   const Program program{e};
   ExplainedPart part{{}, program.test(subject), depth, {}};
@@ -23,7 +31,7 @@ void walk(const Expression& e, const Subject& subject, std::size_t depth, std::v
     const Value value = find(subject, name);
     const bool missing = std::holds_alternative<std::monostate>(value);
     part.read += (part.read.empty() ? "" : ", ") + name_text(std::string{name.text}) +
-                 (missing ? " is missing" : " = " + to_text(literal_of(value)));
+                 (missing ? " is missing" : " = " + shown(value));
   }
   out.push_back(std::move(part));
 }

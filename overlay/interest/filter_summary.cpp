@@ -119,12 +119,16 @@ std::optional<FilterSummary> FilterSummary::decode(std::vector<std::byte> encode
     if (!shape.read(in)) return std::nullopt;
     fields += shape.keys.size() + shape.ranges.size();
     if (fields > summary_fields_max) return std::nullopt;
+    for (const std::vector<Field>* list : {&shape.keys, &shape.ranges})
+      for (const Field& field : *list)
+        if (field.reserved == Reserved::payload) ++summary.payload_names_[field.name];
   }
   std::uint32_t cost = 0;
   for (std::uint64_t left = in.varint(); left > 0; --left) {
     auto predicate = Predicate::parse(text(in.bytes(in.varint())));
     if (!predicate || summary.texts_.size() == summary_texts_max) return std::nullopt;
     cost += predicate->cost();
+    for (const auto& [name, users] : predicate->program().payload_names()) ++summary.payload_names_[name];
     summary.texts_.push_back(std::move(*predicate));
   }
   if (!in.done() || cost > summary_texts_cost_max) return std::nullopt;
@@ -132,6 +136,7 @@ std::optional<FilterSummary> FilterSummary::decode(std::vector<std::byte> encode
 }
 
 bool FilterSummary::matches(const Subject& event) const {
+  if (!payload_names_.empty()) read_together(event, payload_names_);
   std::size_t steps = summary_steps_max;
   return std::ranges::any_of(shapes_, [&](const Shape& shape) { return shape.matches(event, steps); }) ||
          std::ranges::any_of(texts_, [&](const Predicate& predicate) { return predicate.matches(event); });

@@ -71,6 +71,7 @@ class FilterSummary {
   std::vector<std::byte> encoded_;
   std::vector<Shape> shapes_;
   std::vector<Predicate> texts_;
+  PayloadNames payload_names_;
 };
 
 // Whether the predicate reads nothing but the name of the event's topic.

@@ -59,8 +59,7 @@ InterestId InterestIndex::add(Predicate predicate) {
   }
   Kept& kept = predicates_[number];
   kept.predicate = std::move(predicate);
-  for (const FieldName& name : kept.predicate->program().names())
-    if (name.reserved == Reserved::payload) ++payload_names_[std::string{name.text}];
+  for (const auto& [name, users] : kept.predicate->program().payload_names()) ++payload_names_[name];
   const std::vector<Conjunction> all = conjunctions(kept.predicate->program());
   Filed candidate;
   candidate.predicate = number & 0x3fffffffU;
@@ -76,9 +75,8 @@ void InterestIndex::remove(InterestId id) {
   for (const std::uint32_t entry : kept.entries) unfile(entry);
   for (const std::uint32_t value : kept.values) drop_value(value);
   for (const std::uint32_t slot : kept.slots) drop_slot(slot);
-  for (const FieldName& name : kept.predicate->program().names())
-    if (const auto at = payload_names_.find(name.text); at != payload_names_.end() && --at->second == 0)
-      payload_names_.erase(at);
+  for (const auto& [name, users] : kept.predicate->program().payload_names())
+    if (--payload_names_[name] == 0) payload_names_.erase(name);
   kept = Kept{};
   free_predicates_.push_back(id.raw());
 }

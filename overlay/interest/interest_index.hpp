@@ -14,7 +14,6 @@
 #include "overlay/interest/conjunctions.hpp"
 #include "overlay/interest/filed.hpp"
 #include "overlay/interest/hash_table.hpp"
-#include "overlay/interest/payload_values.hpp"
 #include "overlay/interest/predicate.hpp"
 #include "overlay/interest/range_list.hpp"
 

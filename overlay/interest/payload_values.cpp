@@ -58,6 +58,7 @@ void PayloadValues::begin() {
   read_ = is_complete_ = true;
   list_.clear();
   copies_.clear();
+  passes_ = 0;
   if (!is_json(type_)) return;
   is_complete_ = !is_large();
   if (is_complete_) read_all();
@@ -85,6 +86,7 @@ void PayloadValues::read_all() {
 }
 
 void PayloadValues::read_only(std::span<const std::string_view> names) {
+  ++passes_;
   const std::size_t before = list_.size();
   for (const std::string_view name : names) list_.push_back({copies_.emplace_front(name), Value{}});
   std::vector<bool> is_found(names.size());

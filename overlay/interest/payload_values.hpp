@@ -10,18 +10,15 @@
 
 #include <boato/types.hpp>
 
+#include "overlay/interest/subject.hpp"
+
 #include <forward_list>
-#include <functional>
-#include <map>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace boato {
-
-// Paths, each with the number of predicates that name it.
-using PayloadNames = std::map<std::string, std::size_t, std::less<>>;
 
 class PayloadValues {
  public:
@@ -41,6 +38,8 @@ class PayloadValues {
 
   [[nodiscard]] bool is_large() const { return payload_.size() > small_bytes_max; }
   [[nodiscard]] bool was_read() const { return read_; }
+  // Over a large payload, since look_at().
+  [[nodiscard]] std::size_t passes() const { return read_ ? passes_ : 0; }
 
  private:
   void begin();
@@ -52,6 +51,7 @@ class PayloadValues {
   std::string_view type_, payload_;
   bool read_ = true;
   bool is_complete_ = true;  // A name that the list lacks has no value.
+  std::size_t passes_ = 0;
   std::vector<Attribute> list_;
   std::vector<char> names_, unescaped_;    // of a small payload
   std::forward_list<std::string> copies_;  // the names and strings of a large one

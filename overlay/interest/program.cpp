@@ -42,7 +42,13 @@ std::uint16_t Program::put_name(const std::string& name) {
   const std::string& kept = strings_.emplace_back(name);
   names_.push_back(
       {kept, kept.starts_with('$') ? reserved_from(kept).value_or(Reserved::none) : Reserved::none});
+  if (names_.back().reserved == Reserved::payload) payload_names_[name] = 1;
   return narrow(names_.size() - 1);
+}
+
+Value Program::read(const Subject& subject, std::size_t name) const {
+  if (names_[name].reserved == Reserved::payload) read_together(subject, payload_names_);
+  return find(subject, names_[name]);
 }
 
 std::uint16_t Program::put_constant(const Literal& literal) {
@@ -131,14 +137,14 @@ Truth Program::test(const Node& node, const Subject& subject) const {
                      value(nodes_[node.b], subject));
     case NodeKind::in: return signed_(in(node, subject));
     case NodeKind::like: {
-      const Value v = find(subject, names_[node.a]);
+      const Value v = read(subject, node.a);
       const auto* text = std::get_if<std::string_view>(&v);
       return text ? signed_(truth_of(patterns_[node.b].matches(*text))) : Truth::unknown;
     }
     case NodeKind::null:
-      return signed_(truth_of(std::holds_alternative<std::monostate>(find(subject, names_[node.a]))));
+      return signed_(truth_of(std::holds_alternative<std::monostate>(read(subject, node.a))));
     case NodeKind::flag: {
-      const Value v = find(subject, names_[node.a]);
+      const Value v = read(subject, node.a);
       const bool* holds = std::get_if<bool>(&v);
       return holds ? signed_(truth_of(*holds)) : Truth::unknown;
     }
@@ -151,7 +157,7 @@ Truth Program::test(const Node& node, const Subject& subject) const {
 Value Program::value(const Node& node, const Subject& subject) const {
   switch (node.kind) {
     case NodeKind::literal: return constants_[node.a];
-    case NodeKind::name: return find(subject, names_[node.a]);
+    case NodeKind::name: return read(subject, node.a);
     case NodeKind::negate: return boato::negate(value(nodes_[node.a], subject));
     case NodeKind::calculate:
       return calculate(static_cast<Operation>(node.detail), value(nodes_[node.a], subject),
@@ -170,8 +176,8 @@ Truth Program::in(const Node& node, const Subject& subject) const {
 }
 
 Truth Program::within(const Node& node, const Subject& subject) const {
-  const auto latitude = degrees(find(subject, names_[node.a]));
-  const auto longitude = degrees(find(subject, names_[node.detail]));
+  const auto latitude = degrees(read(subject, node.a));
+  const auto longitude = degrees(read(subject, node.detail));
   if (!latitude || !longitude) return Truth::unknown;
   const Place place{*latitude, *longitude};
   return on_earth(place) ? truth_of(areas_[node.b].holds(place)) : Truth::unknown;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// A predicate as it is kept and evaluated: a flat tree without pointers. Evaluating allocates nothing and
-// never fails.
+// A predicate as it is kept and evaluated: a flat tree without pointers. Evaluating never fails, and
+// allocates only to read a large payload.
 #pragma once
 
 #include "overlay/interest/expression.hpp"
@@ -45,6 +45,7 @@ class Program {
     return std::span{children_}.subspan(node.a, node.b);
   }
   [[nodiscard]] std::span<const FieldName> names() const { return names_; }
+  [[nodiscard]] const PayloadNames& payload_names() const { return payload_names_; }
   [[nodiscard]] const Value& constant(std::uint16_t index) const { return constants_[index]; }
   [[nodiscard]] std::span<const Value> list(std::uint16_t index) const {
     return std::span{constants_}.subspan(lists_[index].first, lists_[index].count);
@@ -61,6 +62,7 @@ class Program {
   std::uint16_t put(const Expression& e);
   std::uint16_t put_name(const std::string& name);
   std::uint16_t put_constant(const Literal& literal);
+  [[nodiscard]] Value read(const Subject& subject, std::size_t name) const;
   [[nodiscard]] Value value(const Node& node, const Subject& subject) const;
   [[nodiscard]] Truth in(const Node& node, const Subject& subject) const;
   [[nodiscard]] Truth within(const Node& node, const Subject& subject) const;
@@ -70,6 +72,7 @@ class Program {
   std::vector<Node> nodes_;  // parts before what they are parts of
   std::vector<std::uint16_t> children_;
   std::vector<FieldName> names_;
+  PayloadNames payload_names_;
   std::vector<Value> constants_;
   std::vector<List> lists_;
   std::vector<LikePattern> patterns_;

@@ -71,6 +71,11 @@ std::optional<Reserved> reserved_from(std::string_view name) {
   return static_cast<Reserved>(static_cast<std::size_t>(Reserved::level) + number - 1);
 }
 
+void read_together(const Subject& subject, const PayloadNames& names) {
+  if (subject.event && subject.event->payload && subject.event->payload->is_large())
+    static_cast<void>(subject.event->payload->list(names));
+}
+
 Value find(const Subject& subject, const FieldName& name) {
   if (name.reserved != Reserved::none) return subject.event ? find(*subject.event, name) : Value{};
   return find(subject.attributes, name.text);

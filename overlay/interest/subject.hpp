@@ -6,8 +6,11 @@
 #include <boato/types.hpp>
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 
 namespace boato {
@@ -53,5 +56,10 @@ struct FieldName {
 
 // Empty (std::monostate) if it is missing or nil.
 [[nodiscard]] Value find(const Subject& subject, const FieldName& name);
+
+// Paths in a payload, each with the number of its users.
+using PayloadNames = std::map<std::string, std::size_t, std::less<>>;
+// Reads these values of a large payload in one pass, so that find() needs none for each.
+void read_together(const Subject& subject, const PayloadNames& names);
 
 }  // namespace boato

@@ -32,7 +32,11 @@ class Sieve {
     const auto batch = wire::parse_batch(bytes.bytes(), wire::payload_bytes_limit);
     // The reader must see which stream comes before this one.
     if (!batch || wire::predecessor_of(bytes.bytes())) return std::nullopt;
-    const std::uint64_t cost = std::uint64_t{predicate_->cost()} * batch->count;
+    // The cost of a predicate is for strings of limited size, and those of a payload have no limit.
+    const bool reads_payload = !predicate_->program().payload_names().empty();
+    const std::uint64_t units =
+        batch->count + (reads_payload ? batch->events.size() / predicate_value_bytes : 0);
+    const std::uint64_t cost = predicate_->cost() * units;
     if (cost > left_ns_) return std::nullopt;
     left_ns_ -= cost;
     std::vector<SeqRange> runs;

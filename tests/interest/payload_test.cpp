@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/interest/interest_index.hpp"
+#include "overlay/interest/summariser.hpp"
+#include "overlay/link/toy_crypto.hpp"
+#include "overlay/past/sieve.hpp"
 #include "tests/interest/lab.hpp"
 #include "tests/interest/payload_oracle.hpp"
 
@@ -155,7 +158,45 @@ TEST(Payload, ThatIsLargeIsReadOnceForAllPredicatesOfAnIndex) {
 
   EXPECT_EQ(out.size(), 2U);
   EXPECT_EQ(reader.list({}).size(), 4U);
+  EXPECT_EQ(reader.passes(), 2U);
   EXPECT_EQ(std::get<std::int64_t>(reader.find("$payload.d")), 4);
+}
+
+TEST(Payload, ThatIsLargeIsReadOnceForAPredicateAndForASummary) {
+  const Predicate predicate = parsed("$payload.a = 1 OR $payload.b > 2 OR $payload.c IS NOT NULL");
+  const std::string payload = std::string(5000, ' ') + R"({"a":0})";
+  PayloadValues reader;
+  const EventFacts event{.payload = &reader};
+
+  reader.look_at("application/json", payload);
+  EXPECT_FALSE(predicate.matches({{}, &event}));
+  EXPECT_EQ(reader.passes(), 1U);
+
+  const Predicate first = parsed("$payload.d = 1"), second = parsed("$payload.e > 1");
+  reader.look_at("application/json", payload);
+  EXPECT_FALSE(summarise(std::array{&predicate, &first, &second})->matches({{}, &event}));
+  EXPECT_EQ(reader.passes(), 1U);
+}
+
+TEST(Payload, ThatIsLargeIsSentUnfilteredToAReaderWithADearPredicate) {
+  SlabPool slabs;
+  const std::string payload = R"({"s":")" + std::string(1'000'000, 'x') + R"("})";
+  std::array<std::byte, 64> room{};
+  wire::EventView event;
+  event.ext = Bytes{room}.first(*wire::encode_ext({.content_type = "application/json"}, room));
+  event.payload = bytes(payload);
+  wire::BatchBuilder builder{slabs.take(wire::batch_header_bytes + wire::BatchBuilder::event_bytes(event))};
+  ASSERT_TRUE(builder.add(event));
+  const SignSecret secret{};
+  const NetworkId network{};
+  const TopicId topic{};
+  const EventRef batch =
+      builder.finish({&toy_crypto(), &secret, &network, &topic, {}, Incarnation{1}, Seq{1}});
+  Sieve cheap{"$payload.s = 'y'", "t"}, dear{"$payload.s LIKE '%a_________b%'", "t"};
+
+  EXPECT_THAT(cheap.wanted(batch), testing::Optional(IsEmpty()));
+  EXPECT_TRUE(dear.wanted(batch));
+  EXPECT_FALSE(dear.wanted(batch));
 }
 
 TEST(Payload, ReadsWhatAnotherReaderReads) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The JSON payloads of the batch that is being handed out, for predicates: each is read at most once, however
-// many subscriptions ask about it. Loop thread only.
+// The JSON payloads of the batch that is being handed out, for predicates: the subscriptions share what has
+// been read of each. Loop thread only.
 #pragma once
 
 #include "overlay/interest/payload_values.hpp"
