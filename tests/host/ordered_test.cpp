@@ -87,8 +87,6 @@ TEST(Ordered, TwoPublishersAtOnceHaveOneOrderEverywhere) {
   EXPECT_EQ(events.back().number() - events.front().number() + 1, 2U * each);
 }
 
-// Three of six keep the topic; the others have to fetch what they published themselves, too.
-// One of them keeps the topic, or all do; the fourth does not.
 TEST(Ordered, WhatNeedsNumbersIsRefusedWithoutThem) {
   Peer a = started();
   Topic plain = opened(a, "plain");

@@ -33,6 +33,7 @@ class EngineTopics : public testing::Test {
   }
 };
 
+// Three of six nodes keep the topic. The others must fetch their own events too.
 TEST_F(EngineTopics, WhoReadsFromTheBeginningGetsItsOwnEventsToo) {
   constexpr std::uint32_t nodes = 6;
   EngineSite site{nodes};
@@ -47,6 +48,7 @@ TEST_F(EngineTopics, WhoReadsFromTheBeginningGetsItsOwnEventsToo) {
   for (std::uint32_t node = 0; node < nodes; ++node) EXPECT_EQ(history(site, node, Start::beginning()), all);
 }
 
+// One of the four nodes is no replica.
 TEST_F(EngineTopics, WhoBeginsWithTheLastOnesGetsThose) {
   constexpr std::uint32_t nodes = 4;
   EngineSite site{nodes};

@@ -317,7 +317,7 @@ TEST(Queues, TheSceneHoldsAndUsesEveryMechanism) {
   std::map<std::string, std::uint64_t> counts{report.notes.begin(), report.notes.end()};
   EXPECT_EQ(counts["strict_queues"], 2U);
   for (const char* name : {"acks", "checkpoints", "dead", "fed", "fenced", "forwards", "moves", "refusals",
-                           "restores", "trimmed_queues"})
+                           "restores", "trimmed_queues", "witnessed"})
     EXPECT_GT(counts[name], 0U) << name;
 }
 

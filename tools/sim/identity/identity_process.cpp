@@ -34,6 +34,7 @@ Async<Topic> IdentityProgram::find_topic() {
 Async<> DevicePublisher::run() {
   for (;;) {
     const Topic topic = co_await find_topic();
+    asks_replicas_ = false;
     while (!stage_.devices_publish || publish(topic)) co_await sleep(identity_tick);
     co_await sleep(identity_tick);
   }
@@ -43,10 +44,13 @@ bool DevicePublisher::publish(const Topic& topic) {
   const EventPayload payload{stage_.oracle.on_published(topic_, last_)};
   PublishOptions options{.receipt = asks_replicas_ ? ReceiptLevel::by_contract : ReceiptLevel::accepted,
                          .on_minority = OnMinority::wait};
-  options.on_receipt = [this, event = payload.number,
+  options.on_receipt = [this, event = payload.number, before = last_,
                         is_stored = asks_replicas_](const Result<Receipt>& receipt) {
-    if (receipt && is_stored) stage_.oracle.on_stored(event);
-    if (receipt && !is_stored) on_accepted(event);
+    if (!receipt) return;
+    if (!is_stored) return on_accepted(event);
+    // The replicas acknowledge a stream without holes.
+    stage_.oracle.on_stored(before);
+    stage_.oracle.on_stored(event);
   };
   const auto sent = TopicAccess::publish(topic, bytes_of(payload), options);
   if (!sent) return sent.error().code != Errc::closed;

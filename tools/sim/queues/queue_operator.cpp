@@ -257,7 +257,6 @@ void QueueOperator::judge_end(std::size_t queue) {
     const std::optional<std::uint32_t> peer = running(replica);
     if (!peer) continue;
     const queue::State& state = keeper_at(*peer, queue)->state();
-    for (const MessageId id : processes_.at(*peer)->witnessed(queue)) oracle_.on_receipt(queue, id, 0);
     ends.emplace(state.origin(), state.place());
     if (state.figures(0).log_bytes > 2 * plan_.config.checkpoint_bytes)
       oracle_.complain(queue, "drain", "the log of the empty queue stays long");

@@ -8,7 +8,7 @@ constexpr Duration process_tick = std::chrono::milliseconds{250};
 
 }  // namespace
 
-QueueProcess::QueueProcess(const QueueStage& stage, PeerCommon& peer, Rng rng, std::function<void()> ending)
+QueueProcess::QueueProcess(QueueStage& stage, PeerCommon& peer, Rng rng, std::function<void()> ending)
     : Program{peer}, stage_{stage}, ending_{std::move(ending)} {
   for (std::size_t queue = 0; queue < stage.plan.queues.size(); ++queue) {
     users_.emplace_back(stage, peer, queue, rng.fork("user"));
@@ -23,11 +23,6 @@ Async<> QueueProcess::run() {
     co_await sleep(stage_.is_resting ? 20 * process_tick : process_tick);
     std::erase_if(commands_, [this](const Command& command) { return command(peer_.engine->now()); });
   }
-}
-
-std::span<const MessageId> QueueProcess::witnessed(std::size_t queue) const {
-  const auto feed = feeds_.find(queue);
-  return feed == feeds_.end() ? std::span<const MessageId>{} : feed->second.witnessed();
 }
 
 }  // namespace boato::sim

@@ -13,7 +13,7 @@ class QueueProcess final : public Program {
   using Command = std::function<bool(Time now)>;
 
   // `ending` is called while the core still exists.
-  QueueProcess(const QueueStage& stage, PeerCommon& peer, Rng rng, std::function<void()> ending);
+  QueueProcess(QueueStage& stage, PeerCommon& peer, Rng rng, std::function<void()> ending);
 
   Async<> run() override;
   void on_end() override { ending_(); }
@@ -22,11 +22,8 @@ class QueueProcess final : public Program {
   void command(Command command) { commands_.push_back(std::move(command)); }
   void probe(std::size_t queue, MessageId id) { users_[queue].probe(id); }
 
-  // Empty unless the queue is fed.
-  [[nodiscard]] std::span<const MessageId> witnessed(std::size_t queue) const;
-
  private:
-  const QueueStage& stage_;
+  QueueStage& stage_;
   const std::function<void()> ending_;
   std::deque<QueueUser> users_;
   std::map<std::size_t, QueueFeed> feeds_;

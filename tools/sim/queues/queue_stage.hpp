@@ -11,7 +11,8 @@ struct QueueStage {
   World& world;
   const QueuePlan& plan;
   QueueOracle& oracle;
-  bool is_resting = false;  // Every queue has drained, so the workers stop.
+  bool is_resting = false;               // Every queue has drained, so the workers stop.
+  std::map<std::size_t, Time> fed_at{};  // by queue: when its source last got an event
 
   [[nodiscard]] bool has_faults() const { return world.now() < Time{plan.scenario.duration}; }
 };
