@@ -3,6 +3,7 @@
 // among the tests of the store because they link SQLite.
 #include "overlay/base/rng.hpp"
 #include "overlay/interest/interest_index.hpp"
+#include "overlay/interest/payload_values.hpp"
 
 #include <gtest/gtest.h>
 #include <sqlite3.h>
