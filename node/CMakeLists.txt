@@ -51,6 +51,7 @@ set(engine_sources
   engine/delivery/log_replay.cpp
   engine/delivery/newest.cpp
   engine/delivery/shared_batch.cpp
+  engine/delivery/start_gate.cpp
   engine/delivery/subscription_state.cpp
   engine/engine.cpp
   engine/keys/endorsement_exchange.cpp
@@ -87,6 +88,8 @@ set(engine_sources
   engine/topics/publish_pump.cpp
   engine/topics/replay_readers.cpp
   engine/topics/restored_copies.cpp
+  engine/topics/start_survey.cpp
+  engine/topics/start_watch.cpp
   engine/topics/subscriber_index.cpp
   engine/topics/subscription_table.cpp
   engine/topics/topic_errors.cpp
@@ -267,6 +270,7 @@ set(control_sources
   server/messaging/key_value_requests.cpp
   server/messaging/log_requests.cpp
   server/messaging/payload_parts.cpp
+  server/messaging/pending_outcome.cpp
   server/messaging/publish_request.cpp
   server/messaging/queue_requests.cpp
   server/messaging/reply_requests.cpp

@@ -254,6 +254,7 @@ target_sources(boato PRIVATE
   core/delivery/delivery_pipeline.cpp
   core/delivery/history_readers.cpp
   core/delivery/number_server.cpp
+  core/delivery/past_positions.cpp
   core/delivery/voter_queries.cpp
   core/directory/directory_follower.cpp
   core/directory/lease_keeper.cpp
@@ -323,6 +324,7 @@ target_sources(boato PRIVATE
   core/replicas/stream_holes.cpp
   core/streams/anti_entropy.cpp
   core/streams/cache_trimmer.cpp
+  core/streams/cause_keeper.cpp
   core/streams/shared_topics.cpp
   core/streams/stream_ends.cpp
   core/streams/stream_refusals.cpp

@@ -588,11 +588,39 @@ bool PeerCore::may_publish(const TopicRecord& topic, const wire::BatchView& batc
   return boato::may_publish(parts().last_step(), parts().peer, topic, batch);
 }
 bool PeerCore::supports(const Contract& contract) { return TopicManager::is_supported(contract); }
-bool PeerCore::look_up(Time now, std::string_view name) {
+LookupState PeerCore::ask_about(Time now, std::string_view name) {
   const Step core = step(now);
-  const bool is_done = core->names.poll(now, name);
-  if (!is_done && self().is_leaf()) core->finish_step(now);
-  return is_done;
+  const LookupState state = core->names.poll(now, name);
+  if (state == LookupState::pending && self().is_leaf()) core->finish_step(now);
+  return state;
+}
+bool PeerCore::is_out_of_touch(Time now) const { return parts().peer.is_out_of_touch(now); }
+Time PeerCore::in_touch_since() const { return parts().peer.in_touch_since(); }
+std::optional<PastPositions> PeerCore::past_positions(Time now, TopicTag tag, const PeerId& asker,
+                                                      Time earliest, Time latest) const {
+  const TopicState* topic = parts().topics.find(tag);
+  if (!topic) return PastPositions{};
+  if (!may_receive(now, parts().peer, asker, topic->name)) return std::nullopt;
+  // This peer's own subscriptions are younger than its process, and so than all that its store had then.
+  const Time least = asker == self().id ? parts().peer.started : Time::min();
+  return positions_at(parts().peer, *topic, std::max(earliest, least), std::max(latest, least));
+}
+std::map<StreamTag, Seq> PeerCore::delivery_starts(TopicTag tag) const {
+  std::map<StreamTag, Seq> starts;
+  if (const TopicState* topic = parts().topics.find(tag))
+    topic->streams.each([&](StreamIndex index, const Stream& stream) {
+      const Seq start = topic->delivery.start_of(index);
+      if (start > Seq{} && stream.tag() != topic->multicast.own_tag()) starts.emplace(stream.tag(), start);
+    });
+  return starts;
+}
+void PeerCore::join_roster(Time now, TopicTag tag) {
+  const Step core = step(now);
+  TopicState* topic = core->topics.edit(tag);
+  if (!topic || !topic->role.outside()) return;
+  topic->role.require_roster();
+  core->manager.apply_uses(now, *topic);
+  core->finish_step(now);
 }
 bool PeerCore::crowded() const { return parts().topics.crowded(); }
 bool PeerCore::topics_full() const { return parts().topics.full(); }

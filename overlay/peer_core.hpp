@@ -12,6 +12,8 @@
 #include "overlay/access/access_table.hpp"
 #include "overlay/base/rng.hpp"
 #include "overlay/core/base/frame.hpp"
+#include "overlay/core/delivery/past_positions.hpp"
+#include "overlay/core/directory/lookup_state.hpp"
 #include "overlay/core/fleet/stop_risk.hpp"
 #include "overlay/core/inspect/peer_view.hpp"
 #include "overlay/core/inspect/readiness.hpp"
@@ -184,9 +186,12 @@ class PeerCore {
 
   // Whether this version can honour the contract of a topic outside a domain.
   [[nodiscard]] static bool supports(const Contract& contract);
-  // Asks the neighbours about a name that would be created. Call it until it returns true, then open the
-  // topic.
-  [[nodiscard]] bool look_up(Time now, std::string_view name);
+  // Asks the neighbours about a name. Call it again while the result is `pending`.
+  [[nodiscard]] LookupState ask_about(Time now, std::string_view name);
+  // The same for a caller that goes on with what the reachable peers know. False: call it again.
+  [[nodiscard]] bool look_up(Time now, std::string_view name) {
+    return ask_about(now, name) != LookupState::pending;
+  }
   // Opens a topic. An unknown name is created, and an implicit topic gives way to a contract.
   // Each call needs one close_topic with the same use and
   // order. For a topic in a domain, the result is the tag of the domain's carrier topic. Errors:
@@ -314,6 +319,8 @@ class PeerCore {
   [[nodiscard]] bool is_offline(Time now) const;
   // A leaf learns of a topic's other leaves only after this call. False: they are on their way.
   bool knows_all_members(Time now, TopicTag topic);
+  // A guest that only publishes becomes a member, and so learns of the others.
+  void join_roster(Time now, TopicTag topic);
   [[nodiscard]] std::vector<LinkId> leaves() const;
   [[nodiscard]] std::uint64_t outbox_bytes() const;
   [[nodiscard]] std::vector<OutboxView> outbox() const;
@@ -369,6 +376,14 @@ class PeerCore {
   [[nodiscard]] bool settled() const;
   // How long to wait for settled() before a topic is created.
   [[nodiscard]] Duration settle_within() const;
+  // See PeerContext for these two.
+  [[nodiscard]] bool is_out_of_touch(Time now) const;
+  [[nodiscard]] Time in_touch_since() const;
+  // See positions_at(). Null: the asker may not read the topic.
+  [[nodiscard]] std::optional<PastPositions> past_positions(Time now, TopicTag topic, const PeerId& asker,
+                                                            Time earliest, Time latest) const;
+  // For each stream of another peer, the highest number that the live delivery has skipped at its start.
+  [[nodiscard]] std::map<StreamTag, Seq> delivery_starts(TopicTag topic) const;
   [[nodiscard]] bool topic_ready(TopicTag topic) const;
   // Enough replicas have opened the topic to acknowledge events, or it has no replicas.
   [[nodiscard]] bool topic_accepted(TopicTag topic) const;

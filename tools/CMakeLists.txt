@@ -75,6 +75,7 @@ set(sim_sources
   sim/programs/event_clients.cpp
   sim/programs/event_oracle.cpp
   sim/programs/key_client.cpp
+  sim/programs/lookup_client.cpp
   sim/programs/machine_client.cpp
   sim/programs/program_plan.cpp
   sim/programs/program_play.cpp

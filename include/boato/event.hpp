@@ -65,9 +65,11 @@ struct Gap {
     WallTime from, to;
   };
   std::optional<Period> between{};
+  // With a period: why the events are unknown, such as "absence". docs/guarantees.md lists the causes.
+  std::string cause{};
 
-  [[nodiscard]] static Gap unknown(std::string of_topic, Period period) {
-    return {std::move(of_topic), std::nullopt, 1, 0, Reason::lost, period};
+  [[nodiscard]] static Gap unknown(std::string of_topic, Period period, std::string_view why = {}) {
+    return {std::move(of_topic), std::nullopt, 1, 0, Reason::lost, period, std::string{why}};
   }
 };
 

@@ -13,14 +13,16 @@
 // hash maps, nothing from outside. All callbacks run one at a time; state needs no lock of its own.
 // They run on a thread of the machine, or where Options::deliver_on of the peer says.
 //
-// With snapshot(), restore() and Hold::checkpoint in its contract, the machine writes its state into its
-// topic now and then, and the replicas delete the operations before it. A replica that is late or falls
-// behind restores that state by itself. Each part of a checkpoint is a version of its own.
+// With snapshot() and restore(), and the default contract or one with Hold::checkpoint, the machine writes
+// its state into its topic now and then, and the replicas delete the operations before it. A replica that is
+// late or falls behind restores that state by itself. Each part of a checkpoint is a version of its own. A
+// topic that exists with the default contract keeps it, and has no checkpoints.
 #pragma once
 
 #include <boato/completion.hpp>
 #include <boato/event.hpp>
 #include <boato/result.hpp>
+#include <boato/topic.hpp>
 #include <boato/types.hpp>
 
 #include <chrono>
@@ -66,6 +68,7 @@ class Machine {
   struct Done {
     std::string result;
     std::uint64_t version = 0;
+    bool duplicate = false;  // An earlier submit() with this sequence has applied it.
   };
 
   // Declares the topic, or joins it, and applies what its replicas keep of it, from the first operation on or
@@ -87,6 +90,11 @@ class Machine {
   // applied), no_quorum (it was not accepted: try again later), fenced (see below), and those of
   // Topic::publish.
   Result<Done> submit(Bytes operation, Duration within, std::optional<std::uint64_t> expect = {});
+  // The same for an operation that may be submitted again after an open outcome, at any replica. It is
+  // applied once. A repeat gets the first result if it is the producer's latest operation, and this replica
+  // has applied it instead of restoring a later state. Otherwise its result is empty, and its version
+  // includes it.
+  Result<Done> submit_once(Bytes operation, const ProducerSequence& producer, Duration within);
   // Submits an operation without waiting. Errors: would_block, and those of submit() that mean that it was
   // not accepted. Otherwise `done` runs exactly once, and may call post() and read() but must not wait. It
   // gets the result, or an error: expect_failed; or fenced, closed or timeout, which leave the outcome open.
@@ -94,7 +102,8 @@ class Machine {
                     std::optional<std::uint64_t> expect = {});
   // Waits until this replica has at least that version, then calls look() while nothing is applied; answers
   // with the version it saw. A client that passes the version it saw last, to any replica, never sees an
-  // older state. Errors: timeout (Error::number is the version there is), fenced.
+  // older state. The state before the first operation is shown only once the replica knows that there is no
+  // later one. Errors: timeout (Error::number is the version there is), fenced.
   Result<std::uint64_t> read(std::uint64_t at_least, const std::function<void()>& look, Duration within);
   // The same for whoever has no version to name: look() sees every operation whose submit() had returned
   // anywhere before this call (a linearizable read). Costs an event without an operation, which is a version
@@ -113,7 +122,7 @@ class Machine {
  private:
   struct State;
   Result<Done> place(Bytes operation, std::string_view type, Duration within,
-                     std::optional<std::uint64_t> expect);
+                     std::optional<std::uint64_t> expect, const ProducerSequence& producer = {});
   explicit Machine(std::shared_ptr<State> state);
   std::shared_ptr<State> state_;
 };

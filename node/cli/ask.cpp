@@ -30,6 +30,11 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
     items = (*client)->ask(request, within);
   }
   const Exit left = (*client)->leave(report);
+  // The node has ended with the request in its hands, so the outcome is unknown.
+  if (const std::string action = text_in(request, "action"); !items && items.error().code == Errc::closed &&
+                                                             text_in(request, "do") == "kv" &&
+                                                             (action == "put" || action == "rm"))
+    items = Error{Errc::timeout, "the write may have taken effect: " + items.error().detail};
   if (!items) return {{}, report.error(items.error())};
   if (left != Exit::done) return {{}, left};
   return {std::move(*items), {}};

@@ -36,8 +36,8 @@ std::string payload_in(const Json& item) {
 }
 
 Json outage_gap(const std::string& topic, WallTime since) {
-  return to_json(
-      Gap::unknown(topic, {since, std::chrono::floor<Duration>(std::chrono::system_clock::now())}));
+  return to_json(Gap::unknown(topic, {since, std::chrono::floor<Duration>(std::chrono::system_clock::now())},
+                              "absence"));
 }
 
 std::optional<Exit> wait_or_end(Client& client, Signals& signals, const Report& report, ClientTime until,

@@ -70,6 +70,7 @@ class Publisher {
   PublishWindow window_{pub_.within};
   std::string framed_;  // the request of all frames; empty: the node gets lines
   std::uint64_t sequence_ = static_cast<std::uint64_t>(pub_.sequence);
+  std::optional<Error> obstacle_;  // why the node has had no receipt lately
   Exit exit_ = Exit::done;
   bool stopped_ = false;
 };
@@ -145,6 +146,8 @@ void Publisher::on_answer(const Reply& answer) {
   }
   if (!found) return;
   if (t == "accepted") found->event = parse_event_id(answer.item.value("id", ""));
+  if (t == "accepted" && answer.item.contains("waiting")) obstacle_ = error_of(answer.item["waiting"]);
+  if (t == "receipt") obstacle_.reset();
   if (t == "unknown") {
     unknown(found->event, error_of(answer.item));
     stopped_ = stopped_ || !client_.reconnects();
@@ -185,7 +188,7 @@ void Publisher::on_receipt(const std::optional<EventId>& event, bool only_accept
               " is stored only at its publisher: " + printable(pub_.topic) + " has no other members");
 }
 
-// `cause`: why the node stopped waiting. Without one, the time of -W has passed.
+// `cause` is what the node has said, if anything.
 void Publisher::unknown(const std::optional<EventId>& accepted, const std::optional<Error>& cause) {
   const std::string event = accepted ? to_text(*accepted) : "";
   worsen(Exit::time_over);
@@ -204,7 +207,7 @@ void Publisher::unknown(const std::optional<EventId>& accepted, const std::optio
 
 void Publisher::on_time(ClientTime now) {
   while (!idle() && next_deadline() <= now) {
-    unknown(window_.oldest()->event);
+    unknown(window_.oldest()->event, obstacle_);
     window_.close(*window_.oldest(), now);
   }
 }

@@ -186,6 +186,7 @@ void Printer::on_gap(std::int64_t id, const Json& item) {
   if (const auto times = item.value("between_us", std::vector<Duration::rep>{}); times.size() == 2)
     text = item.value("topic", "") + ": an unknown number of events will not come, from " +
            to_text(WallTime{Duration{times[0]}}) + " to " + to_text(WallTime{Duration{times[1]}});
+  if (item.contains("cause")) text += " (" + printable(item.value("cause", "")) + ")";
   if (item.contains("publisher")) {
     text += ", " + std::to_string(item.value("first", std::uint64_t{0})) + " to " +
             std::to_string(item.value("last", std::uint64_t{0})) + " of " + item.value("publisher", "");

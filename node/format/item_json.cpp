@@ -124,6 +124,7 @@ Json to_json(const Gap& gap) {
   if (gap.between)
     json["between_us"] = Json::array(
         {gap.between->from.time_since_epoch().count(), gap.between->to.time_since_epoch().count()});
+  if (!gap.cause.empty()) json["cause"] = gap.cause;
   return json;
 }
 

@@ -142,6 +142,7 @@ void CoreParts::on_deadline(Time now) {
     names.expire(now);
     leases.sweep(now);
     absences.sweep(now);
+    router.causes().sweep(now);
     rosters.sweep_grants(now);
     fleet.sweep(now);
     if (peer.self.is_leaf())

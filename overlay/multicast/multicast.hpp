@@ -224,7 +224,9 @@ class Multicast {
   [[nodiscard]] std::vector<FilteredRun> take_filtered() { return voucher_.take_filtered(); }
   [[nodiscard]] bool may_start_too_low() const { return start_positions_.may_be_too_low(); }
   [[nodiscard]] bool take_unconfirmed_loss() { return puller_.unconfirmed().take_unreported(); }
-  void report_unproven(Time now, Effects& fx) { start_positions_.report_unproven(now, fx); }
+  void report_unproven(Time now, LossCause cause, Effects& fx) {
+    start_positions_.report_unproven(now, cause, fx);
+  }
   void clear_moved() { sparse_.clear_moved(); }
   [[nodiscard]] Time orphans_revealed_at() const { return sparse_.orphans_revealed_at(); }
 

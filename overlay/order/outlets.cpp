@@ -107,6 +107,10 @@ void Outlets::state_gap(StreamIndex stream, const StreamKey& key, SeqRange range
 }
 
 void Outlets::start_at(StreamIndex stream, Seq frontier, Effects& fx) {
+  if (frontier > start_of(stream)) {
+    starts_.resize(std::max(starts_.size(), std::size_t{stream.raw()} + 1));
+    starts_[stream.raw()] = frontier;
+  }
   const Seq behind_gate = gate_ ? gate_->start_at(stream, frontier) : frontier;
   const std::size_t before = fx.deliveries().size();
   queue_.start_at(stream, queue_.total() ? frontier : behind_gate, fx);
@@ -126,6 +130,7 @@ void Outlets::on_filtered(Time now, StreamIndex stream, SeqRange events, Bytes c
 }
 
 void Outlets::forget(StreamIndex stream) {
+  if (stream.raw() < starts_.size()) starts_[stream.raw()] = Seq{};
   if (gate_) gate_->forget(stream);
   queue_.forget(stream);
   for (const auto& queue : weaker_) queue->forget(stream);

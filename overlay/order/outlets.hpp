@@ -36,6 +36,10 @@ class Outlets {
   void on_batch(Time now, const Arrival& arrival, std::span<const SeqRange> fresh, Effects& fx);
   void on_gap(StreamIndex stream, const StreamKey& key, SeqRange range, GapReason reason, Effects& fx);
   void start_at(StreamIndex stream, Seq frontier, Effects& fx);
+  // The highest frontier that start_at() has got for the stream.
+  [[nodiscard]] Seq start_of(StreamIndex stream) const {
+    return stream.raw() < starts_.size() ? starts_[stream.raw()] : Seq{};
+  }
   // See CausalOrder::owe().
   void owe(StreamIndex stream, Seq upto, Effects& fx) {
     if (CausalOrder* causal = queue_.causal()) causal->owe(stream, upto, fx);
@@ -102,7 +106,8 @@ class Outlets {
   DeliveryQueue queue_;
   std::vector<std::unique_ptr<DeliveryQueue>> weaker_;
   std::optional<Heads> heads_;
-  Time now_{};  // of the last call that said it
+  std::vector<Seq> starts_;  // by stream index
+  Time now_{};               // of the last call that said it
 };
 
 }  // namespace boato

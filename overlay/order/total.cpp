@@ -2,6 +2,7 @@
 #include "overlay/order/total.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 
 #include <algorithm>
 
@@ -213,7 +214,7 @@ void TotalOrder::expect_log(std::uint64_t generation_max, std::uint64_t since_us
 
 void TotalOrder::check_first_log(std::uint64_t generation, Effects& fx) {
   if (next_ == 0 || !expected_ || generation <= expected_->generation_max) return;
-  fx.tell({TopicNotice::Kind::absent, outlet_.topic, {}, expected_->since_us, {}});
+  UnknownLoss{LossCause::other_log, outlet_.topic, expected_->since_us}.report(fx);
   expected_.reset();
   may_miss_log_ = false;
 }
@@ -314,7 +315,7 @@ void TotalOrder::hand_out(StreamIndex stream, const NumberedRun& run, std::uint3
   // never heard of.
   if (subscribed_at_ != never && refused_.empty() &&
       run.first.raw() > queue_of(stream).passed().raw() + run.number && may_miss_log_)
-    fx.tell({TopicNotice::Kind::absent, outlet_.topic, {}, (*streams_)[stream].key().incarnation.raw(), {}});
+    UnknownLoss{LossCause::other_log, outlet_.topic, (*streams_)[stream].key().incarnation.raw()}.report(fx);
   first_ = false;
   if (item.bytes.empty()) return tell_gap(run.number, count, item.reason, fx, run.generation);
   // Batches have at most 256 events.

@@ -3,6 +3,7 @@
 
 #include "overlay/base/identity_mutants.hpp"
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 
 namespace boato {
 
@@ -132,12 +133,9 @@ void CauseTracker::skip_lost(Time now, Effects& fx) {
     // The number may be forged, so the gap names only a period.
     const ReadPosition& source = *positions_.find(waiter.awaited->stream);
     if (!has_skipped_cause(source))
-      fx.tell({TopicNotice::Kind::absent,
-               reader_.tag,
-               source.key.publisher,
-               source.key.incarnation.raw(),
-               {},
-               reader_.id});
+      UnknownLoss{LossCause::lost_cause, reader_.tag, source.key.incarnation.raw(), reader_.id,
+                  source.key.publisher}
+          .report(fx);
     skipped_.emplace(source.tag, waiter.awaited->seq);
     break;  // The other streams may have waited for this one.
   }

@@ -2,6 +2,7 @@
 #include "overlay/past/reader.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/past/given_batch.hpp"
 #include "overlay/past/page_fetcher.hpp"
 #include "overlay/past/start_resolver.hpp"
@@ -90,7 +91,7 @@ void PastReader::on_missed(Time now, StreamTag stream, Seq upto, Effects& fx) {
 
 void PastReader::report_unknown_loss(Effects& fx) const {
   if (live() && !state_.is_bounded)
-    fx.tell({TopicNotice::Kind::absent, state_.tag, {}, state_.self.wall_us(state_.began_at), {}, id()});
+    UnknownLoss{LossCause::publisher_gone, state_.tag, state_.self.wall_us(state_.began_at), id()}.report(fx);
 }
 
 void PastReader::report_stream_limit(const wire::BatchView& batch, Effects& fx) const {

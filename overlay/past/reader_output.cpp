@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/past/reader_output.hpp"
 
+#include "overlay/effects/unknown_loss.hpp"
+
 namespace boato {
 
 bool ReaderOutput::try_deliver(Time now, ReadPosition& position, const wire::BatchView& batch,
@@ -8,7 +10,7 @@ bool ReaderOutput::try_deliver(Time now, ReadPosition& position, const wire::Bat
   const Seq first = next(position.done), last = positions_.clamp(position, batch.last());
   if (batch.first > first || causes_.must_wait(now, position, bytes)) return false;
   if (causes_.take_unreported_loss())
-    fx.tell({TopicNotice::Kind::absent, reader_.tag, {}, 0, {}, reader_.id});
+    UnknownLoss{LossCause::lost_cause, reader_.tag, 0, reader_.id}.report(fx);
   Delivery delivery{.topic = reader_.tag,
                     .batch = bytes,
                     .index = static_cast<std::uint16_t>(first.raw() - batch.first.raw()),

@@ -106,6 +106,7 @@ void EventCache::remove(std::uint64_t number) {
   Shelf& shelf = topics_[batch.topic.raw()].shelves[batch.stream.raw()];
   shelf.numbers.erase(place_of(shelf, number));
   if (shelf.numbers.empty()) shelf.crooked = false;
+  all_since_ = std::max(all_since_, batch.at + Duration{1});
   bytes_ -= batch.bytes.size();
   --live_;
   batch.bytes = EventRef{};

@@ -92,6 +92,9 @@ class EventCache {
       if (entries_[i].topic == topic && !entries_[i].bytes.empty()) f(entries_[i]);
   }
 
+  // No batch that came at this time or later has left the cache.
+  [[nodiscard]] bool has_all_since(Time since) const { return all_since_ <= since; }
+
   // The id of the batch that was put last, even if it is gone.
   [[nodiscard]] CacheId newest() const { return CacheId{first_ + entries_.size() - 1}; }
   // f(const CachedBatch&) for each batch that was put after this one, the latest first.
@@ -156,6 +159,7 @@ class EventCache {
   Time ages_at_ = never;            // it does
   Time expires_at_ = never;         // the first retained ones
   std::vector<Topic> topics_;       // by topic slot
+  Time all_since_ = Time::min();
   std::size_t bytes_ = 0;
   std::size_t live_ = 0;
   std::uint64_t evicted_ = 0;

@@ -19,7 +19,8 @@ enum class Service : std::uint8_t {
   pacing = 6,
   cursors = 7,
   reports = 8,
-  keys = 9
+  keys = 9,
+  starts = 10
 };
 
 // The body belongs to the service. The link authenticates the sender, so nothing is signed.

@@ -243,7 +243,7 @@ class Lifecycle(LabTest):
         self.done(a.run("pub", "t", "start", "--receipt", "all"))
         for host in (b, c):
             host.send(signal.SIGSTOP)
-        result = a.run("pub", "t", "open", "--json", "-W", "50s")
+        result = a.run("pub", "t", "open", "--json", "-W", "25s")
         answer = result.objects()[0]
         self.assertEqual((result.code, answer["t"], answer["code"]), (6, "unknown", "no_quorum"))
         self.assertTrue(answer["id"])

@@ -417,15 +417,17 @@ TEST_F(GuestLookup, DoesNotTakeAChangeForTheRecord) {
   EXPECT_NE(lab_.at(guest).core->directory().find("t"), nullptr);
 }
 
-TEST(Lifecycle, ALookupEndsWhenANeighbourIsSilent) {
+TEST(Lifecycle, ASilentNeighbourGivesALookupNoAnswer) {
   Lab lab{2};
   lab.pass(seconds{5});
   lab.kill(0, false);
 
-  EXPECT_FALSE(lab.at(1).core->look_up(lab.now(), "t"));
+  EXPECT_EQ(lab.at(1).core->ask_about(lab.now(), "t"), LookupState::pending);
   lab.settle(1);
   lab.pass(CoreConfig{}.name_lookup_within);
-  EXPECT_TRUE(lab.at(1).core->look_up(lab.now(), "t"));
+  EXPECT_EQ(lab.at(1).core->ask_about(lab.now(), "t"), LookupState::pending);
+  lab.pass(minutes{1});
+  EXPECT_EQ(lab.at(1).core->ask_about(lab.now(), "t"), LookupState::out_of_touch);
 }
 
 TEST(Lifecycle, ARemovalOutranksAnOlderDeclarationThatArrivesLate) {

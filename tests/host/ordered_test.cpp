@@ -142,6 +142,16 @@ TEST(Ordered, APublisherIsGivenItsOwnPast) {
   EXPECT_EQ(heard.events(300)[7].number(), 8U);
 }
 
+TEST(Guests, WaitForTheMembersOfATopicThatTheyOnlyPublishIn) {
+  Peer node = started();
+  Heard heard;
+  const auto subscription = node.subscribe("t", {}, heard.handler());
+  const Topic at_node = opened(node, "t");
+  Peer guest = joined(node, {.role = Role::guest});
+
+  EXPECT_TRUE(opened(guest, "t").wait_members(1, patience));
+}
+
 // A word that grows: any two orders of the same operations give different ones.
 struct Word {
   std::string text;
@@ -216,6 +226,59 @@ TEST(Machines, ALateReplicaCatchesUp) {
 
   EXPECT_EQ(state(from_operations, at_b, last->version), "xyz!");
   EXPECT_EQ(state(from_snapshot, at_c, last->version), "xyz!");
+}
+
+TEST(Machines, TheDefaultContractKeepsWhatALateReplicaNeeds) {
+  Peer a = started();
+  Word word;
+  Machine here = machine(a, word.options());
+
+  EXPECT_EQ(a.find_topic("word")->contract().hold, Hold::checkpoint);
+}
+
+TEST(Machines, AReplicaThatLacksTheOperationsShowsNoEmptyState) {
+  Peer a = started();
+  Word at_a, at_b;
+  Machine::Options options = at_a.options();
+  options.contract.retain_count = 1;
+  Machine here = machine(a, options);
+  for (int i = 0; i < 20; ++i) ASSERT_TRUE(here.submit(bytes("x"), patience));
+  Peer b = joined(a);
+  Machine::Options late = at_b.options();
+  late.contract = options.contract;
+  Machine there = machine(b, late);
+
+  EXPECT_EQ(code(there.read(
+                0, [] {}, patience)),
+            Errc::fenced);
+}
+
+TEST(Machines, AnExistingTopicKeepsItsContract) {
+  Peer a = started();
+  const Topic declared = opened(a, "word", total);
+  Word word;
+  Machine here = machine(a, word.options());
+
+  EXPECT_TRUE(here.submit(bytes("x"), patience));
+  EXPECT_EQ(declared.contract().hold, Hold::none);
+}
+
+TEST(Machines, ARepeatedOperationIsAppliedOnceAtAnyReplica) {
+  Peer a = started();
+  Peer b = joined(a);
+  Word at_a, at_b;
+  Machine here = machine(a, at_a.options());
+  Machine there = machine(b, at_b.options());
+  const auto first = here.submit_once(bytes("x"), {"client", 1}, patience);
+  ASSERT_TRUE(first && here.submit(bytes("y"), patience));
+
+  const auto again = there.submit_once(bytes("x"), {"client", 1}, patience);
+
+  ASSERT_TRUE(again.has_value()) << again.error().detail;
+  EXPECT_FALSE(first->duplicate);
+  EXPECT_TRUE(again->duplicate);
+  EXPECT_EQ(again->result, first->result);
+  EXPECT_EQ(state(there, at_b, there.version()), "xy");
 }
 
 TEST(Machines, AReadSaysWhereTheReplicaIsWhenItIsBehind) {

@@ -24,6 +24,27 @@ class EngineSite {
 
   [[nodiscard]] PeerCommon& peer(std::uint32_t node) { return api_of(world_.peer(node)); }
   void crash(std::uint32_t node) { world_.lifecycle().crash(node, false); }
+  [[nodiscard]] Lifecycle& lifecycle() { return world_.lifecycle(); }
+  // Starts a peer that stores no topic. A leaf has a data folder and an outbox.
+  std::uint32_t add_device(bool is_leaf) {
+    const std::uint32_t device = lifecycle().add_peer();
+    if (is_leaf) {
+      lifecycle().make_leaf(device);
+      world_.disks().add_outbox(device);
+    }
+    lifecycle().start(device);
+    pass(std::chrono::seconds{10});
+    return device;
+  }
+  // These peers reach only each other until the next call. An empty list ends the partition.
+  void cut_off(const std::vector<std::uint32_t>& peers) {
+    Conditions& network = world_.network().conditions();
+    for (const SimPeer& each : world_.peers())
+      network.set_side(each.index(), std::ranges::count(peers, each.index()) > 0 ? 1 : 0);
+    network.block(0, 1, !peers.empty());
+    network.block(1, 0, !peers.empty());
+    if (peers.empty()) world_.end_partition(no_peer);
+  }
   // It also gives each peer a step, for what the test has done to it directly.
   void pass(Duration span) {
     for (const SimPeer& each : world_.peers())

@@ -166,7 +166,10 @@ ApiCall<Receipt> publish_key(PeerCommon& peer, const Topic& topic, Bytes value, 
   }
   if (!sent) co_return sent.error();
   co_await calls.until([&] { return TopicAccess::awaited_by(*sent) == nullptr; }, deadline);
-  co_return TopicAccess::receipt(*sent);
+  auto receipt = TopicAccess::receipt(*sent);
+  if (receipt || receipt.error().code == Errc::expect_failed) co_return receipt;
+  // Every other error of a write means that nothing was sent.
+  co_return Error{Errc::timeout, "the write may still take effect: " + receipt.error().detail};
 }
 
 }  // namespace

@@ -2,8 +2,10 @@
 #include "node/engine/api/machine_replica.hpp"
 
 #include "node/engine/api/subscribing.hpp"
+#include "node/engine/api/topic.hpp"
 #include "node/engine/api/topic_calls.hpp"
 #include "node/engine/topics/known_partitions.hpp"
+#include "overlay/wire/attributes.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -48,12 +50,19 @@ ApiCall<Topic> MachineReplica::open_topic(PeerCommon& peer, std::string name, Du
   if (known_partitions(peer.engine->core(), name).split)
     co_return Error{Errc::not_allowed, name + " has partitions: a machine needs one log"};
   std::optional<Contract> contract = options_.contract;
+  // Without checkpoints, no replica could start once the first operations have expired.
+  if (options_.snapshot && options_.restore && *contract == Contract{.order = contract->order}) {
+    std::optional<Contract> held = contract;
+    held->hold = Hold::checkpoint;
+    const auto opened = co_await open_topic_call(peer, name, held, within);
+    if (opened || opened.error().code != Errc::conflict) co_return opened;
+  }
   co_return co_await open_topic_call(peer, std::move(name), std::move(contract), within);
 }
 
 void MachineReplica::begin(Topic opened) {
   topic_ = std::move(opened);
-  has_checkpoints_ = options_.contract.hold == Hold::checkpoint && topic_.contract().domain.empty();
+  has_checkpoints_ = topic_.contract().hold == Hold::checkpoint && topic_.contract().domain.empty();
   comparison_.emplace(options_.compare_every, 0);
   if (options_.from) begin_at(*options_.from);
 }
@@ -85,7 +94,7 @@ void MachineReplica::take(const Item& item) {
   if (const auto* event = std::get_if<Event>(&item)) return on_event(*event);
   const auto* status = std::get_if<Status>(&item);
   if (!status) return;
-  live_ = live_ || status->kind == Status::Kind::live;
+  if (status->kind == Status::Kind::live && !std::exchange(live_, true)) changed_.notify();
   if (status->kind == Status::Kind::topic_refused) fence(status->detail);
   if (status->kind == Status::Kind::closed)
     fail_waiting({Errc::closed, "the machine or its peer is closed"}, true);
@@ -139,6 +148,7 @@ void MachineReplica::apply(const Event& event) {
   if (type != mark_type) {
     done.result = options_.apply(event);
     comparison_->applied(done.result);
+    remember_result(event, done);
   }
   const EventId id = event.id();
   const bool own = id.publisher == self_ && id.incarnation == incarnation_;
@@ -148,6 +158,26 @@ void MachineReplica::apply(const Event& event) {
     unwritten_ = Snapshot{event.number(), options_.snapshot()};
   if (Callback callback = own ? take_waiting(id.seq) : nullptr)
     finished_.emplace_back(std::move(callback), std::move(done));
+}
+
+void MachineReplica::remember_result(const Event& event, const Done& done) {
+  constexpr std::size_t producers_max = 4096;  // as many as a topic remembers
+  wire::EventExt ext;
+  if (!wire::decode_ext(EventAccess::batch(event)->ext(EventAccess::index(event)), ext) ||
+      ext.group.producer.id == 0)
+    return;
+  results_[ext.group.producer.id] = {ext.group.producer, done};
+  if (results_.size() > producers_max)
+    results_.erase(std::ranges::min_element(results_, {},
+                                            [](const auto& entry) { return entry.second.second.version; }));
+}
+
+std::optional<Machine::Done> MachineReplica::result_of(const ProducerSequence& producer) const {
+  const wire::ProducerMark mark = producer_mark(producer);
+  const std::lock_guard lock{mutex_};
+  const auto found = results_.find(mark.id);
+  return found != results_.end() && found->second.first == mark ? std::optional{found->second.second}
+                                                                : std::nullopt;
 }
 
 void MachineReplica::advance(std::uint64_t to) {
@@ -197,8 +227,10 @@ MachineReplica::Callback MachineReplica::take_waiting(const std::uint64_t& seq) 
 
 // The lock keeps the operation from being applied or rejected before its callback is registered.
 Result<Publication> MachineReplica::send(Bytes operation, std::string_view type,
-                                         std::optional<std::uint64_t> expect, Callback done) {
+                                         std::optional<std::uint64_t> expect, Callback done,
+                                         const ProducerSequence& producer) {
   PublishOptions how;
+  how.producer = producer;
   how.content_type = type;
   how.expect = expect;
   // A rejected operation is never applied, so only its receipt tells. That receipt does not name its event.
@@ -221,7 +253,8 @@ std::optional<Result<std::uint64_t>> MachineReplica::read(std::uint64_t at_least
                                                           const std::function<void()>& look) {
   std::lock_guard lock{mutex_};
   if (fenced_ && comparison_->astray()) return *fenced_;  // its state is wrong, not only old
-  if (version_ >= at_least) {
+  const bool may_lack_all = version_ == 0 && (!live_ || search_ || fenced_);
+  if (version_ >= at_least && !may_lack_all) {
     look();
     return version_;
   }

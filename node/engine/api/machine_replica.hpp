@@ -9,6 +9,7 @@
 #include "node/engine/api/calls.hpp"
 #include "node/engine/api/machine_checkpoints.hpp"
 #include "node/engine/api/state_comparison.hpp"
+#include "overlay/wire/event_group.hpp"
 
 #include <map>
 #include <mutex>
@@ -35,7 +36,9 @@ class MachineReplica : public std::enable_shared_from_this<MachineReplica> {
 
   // Machine::post for an event of this content type.
   Result<Publication> send(Bytes operation, std::string_view type, std::optional<std::uint64_t> expect,
-                           Callback done);
+                           Callback done, const ProducerSequence& producer = {});
+  // The result of that operation, if it is the last one of its producer that this replica has applied.
+  [[nodiscard]] std::optional<Done> result_of(const ProducerSequence& producer) const;
   // Removes the callback of an own operation. It reads `seq` under the lock under which send() numbers it.
   [[nodiscard]] Callback take_waiting(const std::uint64_t& seq);
   // Machine::read. Empty: the replica does not have that version yet.
@@ -51,6 +54,7 @@ class MachineReplica : public std::enable_shared_from_this<MachineReplica> {
   void on_event(const Event& event);
   void begin_at(const Snapshot& snapshot);
   void apply(const Event& event);
+  void remember_result(const Event& event, const Done& done);
   void advance(std::uint64_t to);
   void compare(const Event& told);
   void fence(const std::string& why);
@@ -72,8 +76,9 @@ class MachineReplica : public std::enable_shared_from_this<MachineReplica> {
   std::optional<StateComparison> comparison_;
   std::optional<CheckpointSearch> search_;  // operations are missing
   std::optional<Snapshot> unwritten_;
-  std::vector<std::pair<Callback, Result<Done>>> finished_;  // to be called without the lock
-  bool live_ = false;                                        // what is applied now is new to the others, too
+  std::map<std::uint64_t, std::pair<wire::ProducerMark, Done>> results_;  // by producer
+  std::vector<std::pair<Callback, Result<Done>>> finished_;               // to be called without the lock
+  bool live_ = false;  // what is applied now is new to the others, too
   std::optional<Error> fenced_;
 
   std::mutex waiting_mutex_;                   // taken after `mutex_`

@@ -7,6 +7,7 @@
 #include "node/engine/api/subscribing.hpp"
 #include "node/engine/api/topic_calls.hpp"
 #include "node/engine/topics/known_partitions.hpp"
+#include "node/engine/topics/topic_errors.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/domains.hpp"
 
@@ -19,20 +20,15 @@ bool may_have_partitions(const std::string& name) {
   return is_topic_name(name + "/0") && !name.starts_with("boato/");
 }
 
-Error has_partitions_error(const std::string& name, const PartitionLayout& layout,
-                           const std::string& more = {}) {
-  return {Errc::conflict,
-          name + " already exists with " + std::to_string(layout.count) + " partitions" + more};
-}
-
 // `plain` is null if the name is split.
 ApiCall<Topic> open_with_router(PeerCommon& peer, std::string name, std::shared_ptr<TopicHandle> plain,
                                 Duration within) {
   const PartitionLayout layout = known_partitions(peer.engine->core(), name);
   if (layout.count == 0 && !plain) co_return Error{Errc::no_such, name + " was removed meanwhile"};
   // Only a Kafka client gives partitions to an existing topic, and its names have one level.
-  if (layout.count == 0 && name.find('/') != std::string::npos) co_return TopicAccess::make(plain);
-  const auto router = std::make_shared<PartitionRouter>(name);
+  if (layout.count == 0 && name.find('/') != std::string::npos && !plain->opened_blind)
+    co_return TopicAccess::make(plain);
+  const auto router = std::make_shared<PartitionRouter>(name, plain);
   if (layout.count > 0) {
     const auto opened = co_await router->follow(peer, layout, within);
     for (const PartitionRouter::Part& part : router->parts())
@@ -46,12 +42,19 @@ ApiCall<Topic> open_with_router(PeerCommon& peer, std::string name, std::shared_
 ApiCall<Topic> declare_name(PeerCommon& peer, std::string name, std::optional<Contract> contract,
                             Duration within) {
   const Time deadline = deadline_after(peer, within);
-  const auto layout = co_await look_up_partitions(peer, name, within / 2);
-  if (layout->split) contract = PartitionLayout::labelled(*contract, layout->original);
-  const std::string first = layout->name_of(name, 0);
-  const auto declared = co_await open_topic_call(peer, first, contract, deadline - peer.engine->now());
-  if (!declared && layout->split && declared.error().code == Errc::conflict)
-    co_return has_partitions_error(name, *layout, ", and " + declared.error().detail);
+  // The declaration asks again if this lookup has no result, and fails if that finds partitions.
+  std::ignore = co_await look_up_partitions(peer, name, within / 2);
+  Result<Topic> declared{Errc::conflict};
+  const auto is_conflict = [&] { return !declared && declared.error().code == Errc::conflict; };
+  if (!known_partitions(peer.engine->core(), name).split)
+    declared = co_await open_topic_call(peer, name, contract, deadline - peer.engine->now());
+  if (const PartitionLayout layout = known_partitions(peer.engine->core(), name);
+      layout.split && is_conflict()) {
+    contract = PartitionLayout::labelled(*contract, layout.original);
+    const std::string first = layout.name_of(name, 0);
+    declared = co_await open_topic_call(peer, first, contract, deadline - peer.engine->now());
+    if (is_conflict()) co_return has_partitions_error(name, layout.count, ", and " + declared.error().detail);
+  }
   if (!declared) co_return declared;
   co_return co_await open_with_router(peer, name, TopicAccess::handle(*declared), within);
 }
@@ -61,6 +64,7 @@ ApiCall<Topic> declare_name(PeerCommon& peer, std::string name, std::optional<Co
 template <class Act>
 ApiCall<void> on_each_partition(PeerCommon& peer, const std::string& name, const Act& act) {
   const auto layout = co_await look_up_partitions(peer, name, partitions_lookup_within);
+  if (!layout) co_return layout.error();
   Result<void> outcome{Errc::no_such};
   for (std::uint32_t index = std::max(layout->count, 1U); index-- > 0;) {
     const std::string part = layout->name_of(name, index);
@@ -79,7 +83,8 @@ ApiCall<PartitionLayout> look_up_partitions(PeerCommon& peer, std::string name, 
   if (within > Duration{0} && !is_declared_topic(core, name) && !known_partitions(core, name).split) {
     const auto request = topic_request(name, within);
     request->find_only = request->resolves = true;
-    std::ignore = co_await ask_opener(peer, request);
+    const auto found = co_await ask_opener(peer, request);
+    if (!found && found.error().code != Errc::no_such) co_return found.error();
   }
   co_return known_partitions(core, name);
 }
@@ -109,9 +114,12 @@ ApiCall<Topic> find_name_call(PeerCommon& peer, std::string name, Duration withi
 
 ApiCall<Topic> declare_partitions_call(PeerCommon& peer, std::string name, std::uint32_t count,
                                        Contract contract, Duration within) {
-  const auto existing = co_await look_up_partitions(peer, name, within);
+  auto existing = co_await look_up_partitions(peer, name, within);
+  // The storage nodes decide on partitions with replicas, and others may be declared out of touch.
+  if (!existing && existing.error().code == Errc::no_quorum) existing = PartitionLayout{};
+  if (!existing) co_return existing.error();
   if (existing->count > 0 && count != existing->count && count != existing->original)
-    co_return has_partitions_error(name, *existing);
+    co_return has_partitions_error(name, existing->count);
   if (count == 0 || count > PartitionLayout::count_max)
     co_return Error{Errc::bad_config, "a topic has 1 to 1024 partitions"};
   if (!contract.domain.empty() || name.ends_with('#') || name.starts_with("boato/"))

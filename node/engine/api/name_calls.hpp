@@ -10,7 +10,8 @@
 
 namespace boato {
 
-// It asks the neighbours unless the name or its first partition is declared.
+// It asks the neighbours unless the name or its first partition is declared. Errors: those of
+// look_up_topic().
 ApiCall<PartitionLayout> look_up_partitions(PeerCommon& peer, std::string name, Duration within);
 
 ApiCall<Topic> open_name_call(PeerCommon& peer, std::string name, std::optional<Contract> contract,

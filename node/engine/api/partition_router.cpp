@@ -8,6 +8,11 @@ namespace boato {
 
 ApiCall<void> PartitionRouter::follow(PeerCommon& peer, PartitionLayout layout, Duration within) {
   if (layout.count < count()) co_return {};  // the topic is being removed
+  // No reader of the partitions gets the events that went to the name itself.
+  if (const auto plain = plain_.lock(); plain && plain->opened_blind && layout.split)
+    plain->receipts->stop_waiting(
+        Seq{UINT64_MAX},
+        {Errc::timeout, name() + " has partitions, which this peer did not know while it was cut off"});
   std::vector<std::shared_ptr<TopicRequest>> requests;
   for (std::uint32_t index = 0; index < layout.count; ++index) {
     const auto& request = requests.emplace_back(topic_request(layout.name_of(name(), index), within));

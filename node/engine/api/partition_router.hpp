@@ -13,7 +13,9 @@ class PartitionRouter final : public PartitionFollower {
  public:
   // A partition that could not be opened has the error. The others work meanwhile.
   using Part = Result<std::shared_ptr<TopicHandle>>;
-  using PartitionFollower::PartitionFollower;
+  // `plain` is the topic of the name itself, or null.
+  PartitionRouter(std::string name, const std::shared_ptr<TopicHandle>& plain)
+      : PartitionFollower{std::move(name)}, plain_{plain} {}
 
   ApiCall<void> follow(PeerCommon& peer, PartitionLayout layout, Duration within) override;
 
@@ -24,6 +26,7 @@ class PartitionRouter final : public PartitionFollower {
   [[nodiscard]] Part route(std::span<const BatchEvent> events, const PublishOptions& options) const;
 
  private:
+  const std::weak_ptr<TopicHandle> plain_;
   std::atomic<std::uint32_t> count_{0};
   mutable std::mutex mutex_;
   std::vector<Part> parts_;  // guarded by mutex_, as is the next

@@ -19,7 +19,9 @@ PartitionedSource::PartitionedSource(std::string name, SubscribeOptions options,
 ApiCall<void> PartitionedSource::start(PeerCommon& common) {
   const PeerCore& core = common.engine->core();
   const PartitionLayout layout = known_partitions(core, name());
-  const bool knew_directory = core.directory().compared() && !core.self().is_leaf();
+  called_at_ = common.engine->now();
+  const bool knew_directory =
+      core.directory().compared() && !core.self().is_leaf() && !core.is_out_of_touch(called_at_);
   Result<void> started;
   if (layout.count > 0) {
     paused_ = true;  // no handler runs unless all partitions can be subscribed
@@ -36,11 +38,16 @@ ApiCall<void> PartitionedSource::start(PeerCommon& common) {
 
 // All events of a partition that is younger than the subscription are new. A cursor or a group may be older
 // than any added partition.
-Start PartitionedSource::start_in(const PeerCore& core, const TopicRecord* partition, bool added) const {
+Start PartitionedSource::start_in(Engine& engine, const TopicRecord* partition, bool added) const {
+  const PeerCore& core = engine.core();
   if (!partition || options_.optimistic) return options_.from;
   // The subscription has waited in an implicit topic. A creator dates its record after all that it knows.
   const TopicRecord* former = core.directory().find(name());
-  const bool has_waited = former && (former->creator == core.self().id || core.topic_ready(former->tag)) &&
+  const auto* plain =
+      parts_.empty() ? nullptr : dynamic_cast<const SubscriptionState*>(parts_.front().source.get());
+  const Feed* feed = engine.topics().subscriptions().find_feed(plain);
+  const bool has_waited = former && !(feed && feed->opened_blind) &&
+                          (former->creator == core.self().id || core.topic_ready(former->tag)) &&
                           partition->created_us > former->created_us;
   const bool is_younger = knew_partitions_ || (has_started_ && has_waited);
   const bool has_cursor = !options_.durable.empty() || !options_.group.empty();
@@ -63,7 +70,7 @@ ApiCall<void> PartitionedSource::follow(PeerCommon& common, PartitionLayout layo
       if (part == parts_.end()) part = parts_.insert(part, Part{topic});
       if (!part->source)
         missing.emplace_back(static_cast<std::size_t>(part - parts_.begin()),
-                             start_in(common.engine->core(), record, index >= layout.original));
+                             start_in(*common.engine, record, index >= layout.original));
     }
     partitioned_ = true;
   }
@@ -110,8 +117,8 @@ ApiCall<void> PartitionedSource::subscribe_part(PeerCommon& common, std::size_t 
       Status status = std::get<Status>(item);
       if (const auto self = weak.lock(); self && self->merge(index, status)) (*user)(status);
     };
-  auto subscription =
-      co_await subscribe_call(common, parts_[index].topic, std::move(options), std::move(handler));
+  auto subscription = co_await subscribe_call(common, parts_[index].topic, std::move(options),
+                                              std::move(handler), called_at_);
   if (!subscription) co_return subscription.error();
   const Source source = SubscriptionAccess::release(std::move(*subscription));
   if (flag_) source->set_flag(flag_);

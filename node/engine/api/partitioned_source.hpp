@@ -46,7 +46,7 @@ class PartitionedSource final : public ItemSource,
 
   ApiCall<void> subscribe_part(PeerCommon& common, std::size_t index, Start from);
   void report_failure(PeerCommon& common, const Error& error);
-  [[nodiscard]] Start start_in(const PeerCore& core, const TopicRecord* partition, bool added) const;
+  [[nodiscard]] Start start_in(Engine& engine, const TopicRecord* partition, bool added) const;
   [[nodiscard]] std::vector<Source> sources(bool only_counted) const;
   // False: the application does not get this status. It may rename the status.
   bool merge(std::size_t index, Status& status);
@@ -55,6 +55,7 @@ class PartitionedSource final : public ItemSource,
   const SubscribeOptions options_;
   const std::shared_ptr<const Handler> handler_;        // null if it is polled
   bool knew_partitions_ = false, has_started_ = false;  // loop thread
+  Time called_at_{};
   std::shared_ptr<ReadyFlag> flag_;  // it is set before the application has the subscription
   std::atomic<bool> partitioned_{false}, paused_{false}, cancelled_{false};
   // poll() has returned nothing yet. Ready partitions are paused meanwhile, so that `ready` is the first

@@ -217,7 +217,8 @@ ApiCall<Queue> queue_call(PeerCommon& peer, std::string name, std::optional<Queu
     co_return allowed.error();
   const Duration patience = options || within < unknown_after ? Duration{0} : unknown_after;
   const auto existing = co_await find_queue(peer, name, patience, within);
-  if (!existing && !options) co_return existing.error();
+  // Out of touch, the storage nodes refuse the creation, and that error names the missing ones.
+  if (!existing && (!options || existing.error().code == Errc::timeout)) co_return existing.error();
   if (!existing) {
     const auto prepared = co_await prepare_creation(peer, name, *options, within);
     if (!prepared) co_return prepared.error();
@@ -251,7 +252,8 @@ ApiCall<Subscription> join_consumer_group(PeerCommon& peer, const std::string& p
                     "'" + options.group +
                         "' is not a group name: it needs 1 to 12 non-empty levels and at most 220 bytes "
                         "of UTF-8 without control characters, '+' and '#'"};
-  if (const auto asked = co_await look_up_topic(peer, pattern, within); !asked) co_return asked.error();
+  const auto asked = co_await look_up_topic(peer, pattern, within);
+  if (!asked && !peer.engine->core().directory().find(queue::topic_of(name))) co_return asked.error();
   if (const TopicRecord* record = peer.engine->core().directory().find(pattern);
       record && is_compacted(record->contract))
     co_return Error{Errc::not_allowed,
@@ -280,7 +282,8 @@ ApiCall<Queue> queue_by_name_call(PeerCommon& peer, std::string name, std::optio
                                   Duration within) {
   if (options && !options->pattern.empty() && check_queue_name(name)) {
     const auto layout = co_await look_up_partitions(peer, options->pattern, within);
-    if (layout->count > 0 && !name.starts_with("group/")) {
+    if (!layout && !peer.engine->core().directory().find(queue::topic_of(name))) co_return layout.error();
+    if (layout && layout->count > 0 && !name.starts_with("group/")) {
       const auto existing = co_await find_queue(peer, name, Duration{0}, within);
       if (!existing || existing->options.pattern != options->pattern)
         options->pattern += layout->split ? "/+" : "/#";

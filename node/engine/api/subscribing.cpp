@@ -134,7 +134,7 @@ Result<void> give_flag(PeerCommon& peer, ItemSource& source) {
 Result<Subscription> start_subscription(PeerCommon& peer, std::string_view pattern, SubscribeOptions options,
                                         std::function<void(const Item&)> handler,
                                         std::optional<EventFilter> filter,
-                                        std::shared_ptr<Subscription> companion) {
+                                        std::shared_ptr<Subscription> companion, Time called_at) {
   const std::shared_ptr<PeerCommon> common = peer.shared_from_this();
   if (const auto allowed = common->rights.check(Right::subscribe, pattern); !allowed) return allowed.error();
   const bool polled = !handler;
@@ -176,14 +176,16 @@ Result<Subscription> start_subscription(PeerCommon& peer, std::string_view patte
     });
   };
   state->set_owner(std::move(owner));
-  if (const auto added = peer.engine->topics().subscribe(peer.engine->now(), state, std::move(filter));
+  if (const auto added =
+          peer.engine->topics().subscribe(peer.engine->now(), state, std::move(filter), called_at);
       !added)
     return added.error();
   return SubscriptionAccess::make(peer, state);
 }
 
 ApiCall<Subscription> subscribe_call(PeerCommon& peer, std::string pattern, SubscribeOptions options,
-                                     std::function<void(const Item&)> handler) {
+                                     std::function<void(const Item&)> handler, Time called_at) {
+  called_at = std::min(called_at, peer.engine->now());
   if (!is_topic_pattern(pattern))
     co_return Error{
         Errc::bad_name,
@@ -220,7 +222,7 @@ ApiCall<Subscription> subscribe_call(PeerCommon& peer, std::string pattern, Subs
     co_await engine.calls().until([&] { return engine.core().look_up(engine.now(), pattern); });
   auto audit = co_await hold_audit_topic(peer, pattern);
   co_return start_subscription(peer, pattern, std::move(options), std::move(handler), std::move(filter),
-                               std::move(audit));
+                               std::move(audit), called_at);
 }
 
 ApiCall<void> forget_call(PeerCommon& peer, std::string topic, std::string durable, Duration within) {

@@ -21,10 +21,12 @@ namespace boato {
                                                       SubscribeOptions options,
                                                       std::function<void(const Item&)> handler = {},
                                                       std::optional<EventFilter> filter = {},
-                                                      std::shared_ptr<Subscription> companion = {});
+                                                      std::shared_ptr<Subscription> companion = {},
+                                                      Time called_at = never);
 
+// `called_at` is for a part of an earlier subscription.
 ApiCall<Subscription> subscribe_call(PeerCommon& peer, std::string pattern, SubscribeOptions options,
-                                     std::function<void(const Item&)> handler);
+                                     std::function<void(const Item&)> handler, Time called_at = never);
 ApiCall<void> forget_call(PeerCommon& peer, std::string topic, std::string durable, Duration within);
 
 }  // namespace boato

@@ -98,11 +98,7 @@ std::optional<Error> check_compactable(const PublishOptions& options, const Topi
 }
 
 wire::EventGroup group_of(const ProducerSequence& producer, std::size_t events) {
-  wire::EventGroup group{static_cast<std::uint32_t>(events)};
-  if (producer.name.empty()) return group;
-  const Digest digest = fast_crypto().hash(personal("boato/1 producer"), std::array{bytes(producer.name)});
-  group.producer = {get_be<std::uint64_t>(view(digest).data()) | 1, producer.epoch, producer.sequence};
-  return group;
+  return {static_cast<std::uint32_t>(events), producer_mark(producer)};
 }
 
 struct Encoded {
@@ -239,6 +235,10 @@ Publication publication_of(const std::shared_ptr<TopicHandle>& handle, Seq seq,
     level = total                                                       ? ReceiptLevel::ordered
             : handle->contract().reliability == Reliability::unreliable ? ReceiptLevel::accepted
                                                                         : ReceiptLevel::stored;
+  // The name may be a disk topic, in which `accepted` would promise a place in the outbox.
+  if (level == ReceiptLevel::accepted && peer.is_offline && handle->opened_blind &&
+      peer.disk_outbox.is_enabled() && handle->contract() == Contract{} && !handle->name.starts_with("mqtt/"))
+    level = ReceiptLevel::stored;
   std::uint32_t copies = options.copies > 0 ? options.copies : ReceiptBook::stored;
   if (level == ReceiptLevel::all) copies = total ? ReceiptBook::all_ordered : ReceiptBook::all;
   if (level == ReceiptLevel::ordered)
@@ -376,6 +376,12 @@ ApiCall<void> condition_call(PeerCommon& peer, std::function<bool()> condition, 
 
 }  // namespace
 
+wire::ProducerMark producer_mark(const ProducerSequence& producer) {
+  if (producer.name.empty()) return {};
+  const Digest digest = fast_crypto().hash(personal("boato/1 producer"), std::array{bytes(producer.name)});
+  return {get_be<std::uint64_t>(view(digest).data()) | 1, producer.epoch, producer.sequence};
+}
+
 std::string_view Publication::topic() const { return topic_ ? std::string_view{topic_->name} : ""; }
 
 Result<Receipt> TopicAccess::receipt(const Publication& publication) {
@@ -399,6 +405,17 @@ ChangeSignal* TopicAccess::awaited_by(const Publication& p) {
   if (!receipts.answered(seq, p.copies_)) return &receipts.changes();
   if (!p.verdicts_ || p.verdicts_->answered(seq.raw()) || !receipts.receipt(seq, p.copies_)) return nullptr;
   return &p.verdicts_->changes();
+}
+
+void TopicAccess::on_outcome(const Publication& p, std::function<void(const Result<Receipt>&)> done) {
+  if (!awaited_by(p)) return done(receipt(p));
+  const auto judged = [verdicts = p.verdicts_, callback = std::move(done)](const Result<Receipt>& ordered) {
+    if (ordered && verdicts)
+      verdicts->when(*ordered, callback);
+    else
+      callback(ordered);
+  };
+  p.topic_->receipts->when(Seq{p.id_.seq}, p.copies_, judged, true);
 }
 
 void Publication::wait_async(Duration within, Completion<Receipt> done) const {

@@ -4,8 +4,12 @@
 
 #include "node/engine/api/calls.hpp"
 #include "node/engine/api/pending_batch.hpp"
+#include "overlay/wire/event_group.hpp"
 
 namespace boato {
+
+// How events name the producer.
+[[nodiscard]] wire::ProducerMark producer_mark(const ProducerSequence& producer);
 
 // The part of publish_all that runs in the caller's thread. If the result is empty, `waiting` has the batch.
 [[nodiscard]] std::optional<Result<Publication>> begin_batch(const Topic& topic,

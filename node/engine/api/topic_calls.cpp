@@ -20,7 +20,8 @@ constexpr Duration removal_within = std::chrono::seconds{5};
 ApiCall<void> check_may_declare(PeerCommon& peer, const std::string& name, Duration within) {
   const auto allowed = peer.rights.check(Right::administer, name);
   if (allowed) co_return allowed;
-  if (is_topic_name(name)) std::ignore = co_await look_up_topic(peer, name, within);
+  if (is_topic_name(name))
+    if (const auto asked = co_await look_up_topic(peer, name, within); !asked) co_return asked.error();
   const TopicRecord* record = peer.engine->core().directory().find(name);
   co_return record && !record->implicit ? Result<void>{} : allowed;
 }
@@ -132,7 +133,7 @@ ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name, std::functio
   if (const auto allowed = peer.rights.check(Right::administer, name); !allowed) co_return allowed;
   const auto lookup = topic_request(name, std::chrono::seconds{5});
   lookup->find_only = lookup->removes = true;
-  std::ignore = co_await ask_opener(peer, lookup);  // it only brings the neighbours' records here
+  const auto found = co_await ask_opener(peer, lookup);  // It brings the neighbours' records here.
   // The storage nodes decide while the call is repeated. A node that has just been dialled may still link.
   const Time patient_until = deadline_after(peer, removal_within / 2);
   // Once the tombstone is signed, one more step ends the decision. A successor shows that a majority has it.
@@ -155,6 +156,8 @@ ApiCall<void> remove_topic_call(PeerCommon& peer, std::string name, std::functio
     return is_decided();
   };
   if (!is_decided()) co_await peer.engine->calls().until(advance, deadline_after(peer, removal_within));
+  if (!removed && removed.error() == Errc::no_such && !found && found.error().code != Errc::no_such)
+    co_return found.error();
   if (!removed) co_return topic_removal_error(peer.engine->core(), name, removed.error());
   const PeerCore& core = peer.engine->core();
   if (!core.access().allows(peer.engine->now(), core.self().id, Right::administer, name))

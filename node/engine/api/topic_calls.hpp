@@ -14,7 +14,8 @@ namespace boato {
 // The result is null if the request only finds a topic.
 ApiCall<std::shared_ptr<TopicHandle>> ask_opener(PeerCommon& peer, std::shared_ptr<TopicRequest> request);
 // Asks the neighbours about a name that this peer does not know, and opens nothing. The result is false if
-// there is no such topic. Errors: timeout (only at a guest), closed.
+// there is no such topic. An error means that the answer is unknown: timeout, no_quorum (the peer is out of
+// touch), closed.
 ApiCall<bool> look_up_topic(PeerCommon& peer, std::string name, Duration within);
 // Waits until a restart cannot undo the changes of the directory so far. Errors: timeout.
 ApiCall<void> store_catalog(PeerCommon& peer);

@@ -12,5 +12,6 @@ inline constexpr int history_starts_late = 2102;
 inline constexpr int pause_repeats_event = 2103;
 inline constexpr int one_replica_answers_for_key = 2104;
 inline constexpr int last_partition_forgotten = 2105;
+inline constexpr int old_events_pass_the_gate = 2106;
 
 }  // namespace boato::mutant

@@ -15,6 +15,7 @@
 #include "node/engine/delivery/log_replay.hpp"
 #include "node/engine/delivery/newest.hpp"
 #include "node/engine/delivery/shared_batch.hpp"
+#include "node/engine/delivery/start_gate.hpp"
 #include "node/engine/delivery/subscription_state.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/effects/effects.hpp"
@@ -34,6 +35,7 @@ class Feed {
  public:
   // An order of feeds that does not depend on their addresses, so that a simulated run can be repeated.
   struct Older {
+    using is_transparent = void;
     bool operator()(const Feed* a, const Feed* b) const { return a->serial_ < b->serial_; }
   };
 
@@ -108,15 +110,17 @@ class Feed {
   bool held_up = false;  // its reader waits for room
   bool fenced = false;   // another subscriber has taken over its cursor
   LastValueGate last_value_gate;
+  std::unique_ptr<SubscriptionStart> start;  // null: all live events are for it
   std::unique_ptr<CompactedHistory>
       compacted;  // if the reader's topic is compacted, its output goes here first
 
-  bool touched = false;   // something was put in this turn: wake it
-  bool received = false;  // events have arrived, perhaps before `ready`
-  bool opened = false;    // an exact name: the core has it open
-  TopicTag topic{};       // then: the one that carries its events,
-  TopicTag named{};       // and the one it asked for
-  TopicTag shadowed{};    // an implicit topic of that name under a prefix topic, which it receives as well
+  bool touched = false;       // something was put in this turn: wake it
+  bool received = false;      // events have arrived, perhaps before `ready`
+  bool opened = false;        // an exact name: the core has it open
+  bool opened_blind = false;  // The peer was out of touch then, and may have created a name that exists.
+  TopicTag topic{};           // then: the one that carries its events,
+  TopicTag named{};           // and the one it asked for
+  TopicTag shadowed{};  // an implicit topic of that name under a prefix topic, which it receives as well
   [[nodiscard]] bool wants(SharedBatch& batch, std::uint32_t index) { return takes(batch, index); }
 
  private:

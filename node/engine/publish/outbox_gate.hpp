@@ -22,6 +22,7 @@ class OutboxGate {
   void set_bytes(std::uint64_t bytes) { bytes_ = bytes; }
   void set_writable(bool is_writable) { is_writable_ = is_writable; }
 
+  [[nodiscard]] bool is_enabled() const { return bytes_max_ > 0; }
   [[nodiscard]] bool takes(const Contract& contract) const {
     return bytes_max_ > 0 && contract.durability == Durability::disk;
   }

@@ -200,9 +200,8 @@ void ReceiptBook::set_minority(std::optional<Error> why) {
   minority_ = std::move(why);
   in_minority_.store(minority_.has_value(), std::memory_order_relaxed);
   if (!minority_) return;
-  changed_.notify();
   std::erase_if(callbacks_, [&](const auto& entry) {
-    if (entry.second.copies == in_outbox) return false;
+    if (entry.second.copies == in_outbox || entry.second.is_patient) return false;
     run_([callback = entry.second.callback, result = Result<Receipt>{*minority_}] { callback(result); });
     return true;
   });
@@ -235,19 +234,19 @@ Result<Receipt> ReceiptBook::receipt(Seq seq, std::uint32_t copies) const {
 
 bool ReceiptBook::answered(Seq seq, std::uint32_t copies) const {
   std::lock_guard lock{mutex_};
-  return closed_ || lacks_quorum_for(copies) || answer(seq, copies);
+  return closed_ || answer(seq, copies);
 }
 
-void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback) {
+void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback, bool is_patient) {
   std::lock_guard lock{mutex_};
   if (auto receipt = answer(seq, copies)) {
     run_([callback = std::move(callback), result = *std::move(receipt)] { callback(result); });
-  } else if (lacks_quorum_for(copies)) {
+  } else if (lacks_quorum_for(copies) && !is_patient) {
     run_([callback = std::move(callback), result = Result<Receipt>{*minority_}] { callback(result); });
   } else if (closed_) {
     run_([callback = std::move(callback), error = *closed_] { callback(error); });
   } else {
-    callbacks_.emplace(seq.raw(), Pending{copies, std::move(callback)});
+    callbacks_.emplace(seq.raw(), Pending{copies, std::move(callback), is_patient});
   }
 }
 

@@ -69,9 +69,9 @@ class ReceiptBook {
   void on_in_outbox(Seq upto);
   // The events up to `last` that are not stored yet were sent again.
   void on_resent(Seq last);
-  // Too few replicas are reachable: who waits is told so. Nothing: enough are again.
   // The event `again` is `seq` once more: its receipt counts for both.
   void follow(Seq seq, Seq again, const PeerId& recipient);
+  // Too few replicas are reachable. Nothing: enough are again.
   void set_minority(std::optional<Error> why);
   // Events up to `last` that have no receipt get this error. They may still be delivered.
   void stop_waiting(Seq last, Error why);
@@ -85,14 +85,17 @@ class ReceiptBook {
   // is out all the same, and this peer goes on trying), expect_failed.
   [[nodiscard]] Result<Receipt> receipt(Seq seq, std::uint32_t copies) const;
   [[nodiscard]] ChangeSignal& changes() { return changed_; }
-  // False: receipt() says `timeout`, and may say something else later.
+  // False: receipt() says `timeout` or `no_quorum`, and may say something else later.
   [[nodiscard]] bool answered(Seq seq, std::uint32_t copies) const;
-  void when(Seq seq, std::uint32_t copies, Callback callback);
+  // A caller without a time limit of its own is told of a missing quorum. A patient one waits for the
+  // outcome.
+  void when(Seq seq, std::uint32_t copies, Callback callback, bool is_patient = false);
 
  private:
   struct Pending {
     std::uint32_t copies = 0;
     Callback callback;
+    bool is_patient = false;
   };
   [[nodiscard]] std::optional<Result<Receipt>> answer(Seq seq, std::uint32_t copies) const;
   [[nodiscard]] bool lacks_quorum_for(std::uint32_t copies) const { return minority_ && copies != in_outbox; }

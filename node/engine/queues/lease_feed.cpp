@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/queues/lease_feed.hpp"
 
+#include "overlay/effects/unknown_loss.hpp"
+
 namespace boato {
 namespace {
 
@@ -123,7 +125,7 @@ void LeaseFeed::on_news(Time, const QueueNews& news) {
   if (news.ready && !told_.ready) tell(Status::Kind::ready);
   if (news.no_quorum && !told_.no_quorum) tell(Status::Kind::no_quorum, news.no_quorum->detail);
   if (!news.no_quorum && told_.no_quorum) tell(Status::Kind::quorum_back);
-  if (news.loss > 0) tell(Gap::unknown(topic_, news.lost_between));
+  if (news.loss > 0) tell(Gap::unknown(topic_, news.lost_between, to_string(LossCause::other_log)));
   // The numbers count the events that the binding has missed. Their IDs are not known.
   if (told_.ready && news.missed > told_.missed)
     tell(Gap{topic_, std::nullopt, told_.missed + 1, news.missed, Gap::Reason::expired});

@@ -8,6 +8,7 @@
 #include "overlay/base/prefix.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/order/strength.hpp"
 #include "overlay/peer_core.hpp"
@@ -33,7 +34,26 @@ bool subscriber_receives(const SubscriptionTable::Subscriber& subscriber, const 
   return speculative || subscriber_reads(subscriber, delivery.reader, delivery.order);
 }
 
+Gap gap_of(const GapNotice& notice, const std::string& topic) {
+  Gap gap;
+  gap.topic = topic;
+  gap.first = notice.first.raw();
+  gap.last = notice.last.raw();
+  if (!notice.by_number) gap.stream = EventId{notice.publisher, notice.incarnation.raw(), gap.first};
+  gap.reason = static_cast<Gap::Reason>(notice.reason);
+  return gap;
+}
+
 }  // namespace
+
+SharedBatch* Dispatcher::share_delivery(const Delivery& delivery, const Route& route) {
+  SharedBatch* batch = share_batch(delivery.batch, route, delivery.hops);
+  batch->number = delivery.number;
+  batch->numbered = delivery.index;
+  batch->generation = delivery.generation;
+  batch->uncounted = !wire::is_total(delivery.order);
+  return batch;
+}
 
 void Dispatcher::on_delivery(const Delivery& delivery) {
   const Route* route = subscriptions_.find_route(delivery.topic);
@@ -49,16 +69,12 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   for (const auto& subscriber : index ? index->unindexed() : std::span{route->subscribers})
     if (receives(subscriber)) matches_.push_back({&subscriber, delivery.index, delivery.count});
   if (matches_.empty() && indexed == 0) return;
-  SharedBatch* batch = share_batch(delivery.batch, *route, delivery.hops);
+  SharedBatch* batch = share_delivery(delivery, *route);
   if (delivery.reader == ReaderId{} && delivery.index < batch->events.size()) {
     const auto age =
         static_cast<Duration::rep>(common_.clock->wall_us() - batch->view(delivery.index).time_us);
     common_.timings.delivery.add(Duration{age}, delivery.count);
   }
-  batch->number = delivery.number;
-  batch->numbered = delivery.index;
-  batch->generation = delivery.generation;
-  batch->uncounted = !wire::is_total(delivery.order);
   if (indexed > 0) {
     const std::size_t unindexed = matches_.size();
     index->match(*batch, delivery, matches_);
@@ -73,6 +89,8 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   for (const auto& [subscriber, first, count] : matches_) {
     if (subscriber->feed->compacted && subscriber->feed->reader == delivery.reader)
       subscriber->feed->compacted->on_events(core_.directory().find(route->tag), batch, first, count);
+    else if (subscriber->feed->start && subscriber->feed->reader == delivery.reader)
+      deliver_live(*route, *subscriber->feed, {delivery, subscriber->reads(route->tag), first, count}, batch);
     else if (subscriber->feed->reader == delivery.reader)
       subscriber->feed->deliver(subscriber->reads(route->tag), batch, first, count);
     else
@@ -81,6 +99,62 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   }
   if (batch->aimed) report_refused(*route, *batch, delivery);
   BatchHome::drop(batch);
+}
+
+StartGate* Dispatcher::gate_of(Feed& feed, TopicTag tag) const {
+  if (!feed.start || feed.reader != ReaderId{}) return nullptr;
+  SubscriptionStart& start = *feed.start;
+  auto gate = start.gates.find(tag);
+  if (gate == start.gates.end()) {
+    const TopicRecord* record = start.gates_others ? core_.directory().find(tag) : nullptr;
+    if (!record || (!record->replicas.empty() && !start.gates_replicated)) return nullptr;
+    gate = start.gates.try_emplace(tag, core_.self(), *record, start.called_at, feed.predicate() != nullptr)
+               .first;
+  }
+  return gate->second.is_open() ? nullptr : &gate->second;
+}
+
+void Dispatcher::deliver_live(const Route& route, Feed& feed, const StartGate::Held& events,
+                              SharedBatch* batch) {
+  std::uint32_t dropped = 0;
+  if (StartGate* gate = gate_of(feed, route.tag)) {
+    dropped = gate->admit(*common_.clock, events, batch->view(events.index).time_us);
+    follow_gate(route, feed, *gate);
+  }
+  if (dropped < events.count)
+    feed.deliver(events.from, batch, events.index + dropped, events.count - dropped);
+}
+
+void Dispatcher::follow_gate(const Route& route, Feed& feed, StartGate& gate) {
+  if (gate.take_gap())
+    tell_unknown_gap(feed, *route.name, feed.start->called_on(), to_string(LossCause::late_start));
+  if (gate.needs_evidence() && gated_.insert(&feed).second && !gate.has_evidence()) common_.waker->wake();
+}
+
+void Dispatcher::release(const Route& route, Feed& feed, StartGate& gate) {
+  follow_gate(route, feed, gate);
+  for (const StartGate::Held& held : gate.take_judgeable()) {
+    if (const auto* delivery = std::get_if<Delivery>(&held.item)) {
+      SharedBatch* batch = share_delivery(*delivery, route);
+      deliver_live(route, feed, held, batch);
+      BatchHome::drop(batch);
+      mark_for_wake(feed);
+    } else {
+      pass_gap(route, feed, held.from, std::get<GapNotice>(held.item), false);
+    }
+  }
+}
+
+// A prompt start counts as the moment of the call. After a late one, the skipped events may be newer.
+void Dispatcher::note_start(const Route& route, Feed& feed) {
+  constexpr Duration prompt_within = std::chrono::seconds{5}, joins_within = std::chrono::seconds{1};
+  StartGate* gate = gate_of(feed, route.tag);
+  if (!gate) return;
+  const Time called_at = feed.start->called_at;
+  const bool was_in_touch = core_.in_touch_since() <= called_at + joins_within;
+  if (common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within)) return;
+  gate->on_late_start(core_.delivery_starts(route.tag));
+  follow_gate(route, feed, *gate);
 }
 
 // The size of the events that at least one of `matches_` takes.
@@ -123,12 +197,7 @@ void Dispatcher::report_refused(const Route& route, SharedBatch& batch, const De
 void Dispatcher::on_gap(const GapNotice& notice) {
   const Route* route = subscriptions_.find_route(notice.topic);
   if (!route) return;
-  Gap gap;
-  gap.topic = *route->name;
-  gap.first = notice.first.raw();
-  gap.last = notice.last.raw();
-  if (!notice.by_number) gap.stream = EventId{notice.publisher, notice.incarnation.raw(), gap.first};
-  gap.reason = static_cast<Gap::Reason>(notice.reason);
+  const Gap gap = gap_of(notice, *route->name);
   const bool is_live = notice.reader == ReaderId{};
   const SubscriberIndex* index = is_live && notice.reason == GapReason::not_for_you
                                      ? SubscriptionTable::index_of(*route, *common_.clock)
@@ -146,15 +215,30 @@ void Dispatcher::on_gap(const GapNotice& notice) {
       feed.compacted->on_gap(gap, topic && topic->order ? topic->order->floor.keep_from : 0,
                              topic ? compaction_policy(topic->contract).since : 0);
       mark_for_wake(feed);
-    } else if (is_live && !subscriber.provisional &&
-               feed.recover(subscriber.reads(route->tag), route->name, gap)) {
-      mark_for_wake(feed);
-    } else if (notice.reason == GapReason::not_for_you) {
-      if (feed.predicate()) common_.home->count_filtered(gap.last - gap.first + 1);
-      if (feed.pass_over(gap)) mark_for_wake(feed);
-    } else if (!subscriber.provisional) {
-      notify(feed, gap);
+    } else {
+      pass_gap(*route, feed, subscriber.reads(route->tag), notice, subscriber.provisional);
     }
+  }
+}
+
+void Dispatcher::pass_gap(const Route& route, Feed& feed, const FeedTopic& from, const GapNotice& notice,
+                          bool is_provisional) {
+  const bool is_filtered = notice.reason == GapReason::not_for_you;
+  const bool is_shown = !is_provisional && (!is_filtered || feed.subscription().shows_filtered());
+  std::optional<GapNotice> rest = notice;
+  if (StartGate* gate = is_shown ? gate_of(feed, route.tag) : nullptr) {
+    rest = gate->admit(common_.clock->now(), notice, from);
+    follow_gate(route, feed, *gate);
+  }
+  if (!rest) return;
+  const Gap gap = gap_of(*rest, *route.name);
+  if (notice.reader == ReaderId{} && !is_provisional && feed.recover(from, route.name, gap)) {
+    mark_for_wake(feed);
+  } else if (is_filtered) {
+    if (feed.predicate()) common_.home->count_filtered(gap.last - gap.first + 1);
+    if (feed.pass_over(gap)) mark_for_wake(feed);
+  } else if (!is_provisional) {
+    notify(feed, gap);
   }
 }
 
@@ -188,7 +272,7 @@ void Dispatcher::on_absence(const TopicNotice& notice) {
   const WallTime from{Duration{static_cast<Duration::rep>(notice.number)}};
   if (notice.topic == TopicTag{}) {
     for (const auto& feed : subscriptions_.feeds())
-      if (feed->wildcard()) tell_unknown_gap(*feed, feed->subscription().pattern(), from);
+      if (feed->wildcard()) tell_unknown_gap(*feed, feed->subscription().pattern(), from, notice.text);
     return;
   }
   const Route* route = subscriptions_.find_route(notice.topic);
@@ -198,12 +282,13 @@ void Dispatcher::on_absence(const TopicNotice& notice) {
   for (const auto& subscriber : route->subscribers)
     if (!subscriber.provisional &&
         (subscriber.feed->reader == notice.reader || (had_other_log && notice.reader == ReaderId{})))
-      tell_unknown_gap(*subscriber.feed, *route->name, from);
+      tell_unknown_gap(*subscriber.feed, *route->name, from, notice.text);
 }
 
-void Dispatcher::tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from) {
+void Dispatcher::tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from,
+                                  std::string_view cause) {
   const WallTime to{Duration{static_cast<Duration::rep>(common_.clock->wall_us())}};
-  notify(feed, Gap::unknown(topic, {std::min(from, to), to}));
+  notify(feed, Gap::unknown(topic, {std::min(from, to), to}, cause));
 }
 
 void Dispatcher::watch_members(const Route& route) {
@@ -279,11 +364,13 @@ void Dispatcher::notify_ready() {
   for (const auto& wait : subscriptions_.take_ready()) {
     Status status;
     status.kind = Status::Kind::ready;
-    if (const Route* route = subscriptions_.find_route(wait.tag)) {
+    const Route* route = subscriptions_.find_route(wait.tag);
+    if (route) {
       status.topic = *route->name;
       watch_members(*route);
     }
     notify(*wait.feed, std::move(status));
+    if (route) note_start(*route, *wait.feed);
   }
 }
 
@@ -333,6 +420,7 @@ void Dispatcher::forget(const Feed& feed) {
   std::erase(replaying_, &feed);
   std::erase_if(reported_mismatches_, [&](const auto& mismatch) { return mismatch.first == &feed; });
   std::erase(to_wake_, &feed);
+  if (const auto gated = gated_.find(&feed); gated != gated_.end()) gated_.erase(gated);
 }
 
 void Dispatcher::forget(TopicTag topic) {

@@ -41,11 +41,16 @@ class Dispatcher {
 
   // --- Statuses
   void notify(Feed& feed, Item item);
-  void tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from);
+  void tell_unknown_gap(Feed& feed, const std::string& topic, WallTime from, std::string_view cause);
   // Notifies all subscribers of the route except the provisional ones.
   void notify_all(const Route& route, Status::Kind kind, const std::string& detail);
   // Sends `ready` to the waiting feeds whose topics are ready.
   void notify_ready();
+
+  // The feeds whose start gates have begun to wait for evidence. StartWatch takes them.
+  [[nodiscard]] std::set<Feed*, Feed::Older>& gated() { return gated_; }
+  // Passes on what the gate can judge by now.
+  void release(const Route& route, Feed& feed, StartGate& gate);
 
   // Refills the queue of a lagging feed from the core's event cache.
   void refill(Feed& feed);
@@ -67,6 +72,14 @@ class Dispatcher {
   SharedBatch* share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops);
 
  private:
+  SharedBatch* share_delivery(const Delivery& delivery, const Route& route);
+  // Null: the feed takes all live events of the topic.
+  [[nodiscard]] StartGate* gate_of(Feed& feed, TopicTag tag) const;
+  void deliver_live(const Route& route, Feed& feed, const StartGate::Held& events, SharedBatch* batch);
+  void pass_gap(const Route& route, Feed& feed, const FeedTopic& from, const GapNotice& notice,
+                bool is_provisional);
+  void follow_gate(const Route& route, Feed& feed, StartGate& gate);
+  void note_start(const Route& route, Feed& feed);
   void note_replays(Feed& feed);
   [[nodiscard]] std::size_t wanted_bytes(SharedBatch& batch, const Delivery& delivery) const;
   void report_refused(const Route& route, SharedBatch& batch, const Delivery& delivery);
@@ -78,7 +91,7 @@ class Dispatcher {
   std::vector<SubscriberIndex::Match> matches_;  // of the current delivery
   std::vector<Feed*> to_wake_;
   std::vector<Feed*> replaying_;
-  std::set<Feed*, Feed::Older> busy_readers_;
+  std::set<Feed*, Feed::Older> busy_readers_, gated_;
   std::vector<std::shared_ptr<SubscriptionState>> to_schedule_;  // scratch buffer of wake()
   std::vector<std::pair<const Feed*, TopicTag>> reported_mismatches_;
 };

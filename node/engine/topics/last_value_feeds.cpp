@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/topics/last_value_feeds.hpp"
 
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/membership/directory.hpp"
 
 #include <algorithm>
@@ -52,7 +53,8 @@ void LastValueFeeds::deliver(Feed& feed, const SubscriptionTable::Route& route, 
   feed.last_value_gate.open();
   if (const TopicRecord* record = core_.directory().find(route.tag); record && incomplete)
     dispatcher_.tell_unknown_gap(feed, *route.name,
-                                 WallTime{Duration{static_cast<Duration::rep>(record->created_us)}});
+                                 WallTime{Duration{static_cast<Duration::rep>(record->created_us)}},
+                                 to_string(LossCause::forgotten_streams));
   for (const LastValueStore::Values& values : service_.values(route.tag)) {
     SharedBatch* batch = dispatcher_.share_batch(common_.home->slabs().copy(values.batch), route, 0);
     for (const std::uint32_t index : values.events) {

@@ -29,7 +29,7 @@ LocalTopics::LocalTopics(PeerCommon& common, PeerCore& core, HostLog& log, DropT
 }
 
 Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
-                                    std::optional<EventFilter> filter) {
+                                    std::optional<EventFilter> filter, Time called_at) {
   pump_.sign_previewed(now);
   const std::string& pattern = subscription->pattern();
   if (subscriptions_.feeds().size() >= common_.subscriptions_max)
@@ -46,6 +46,7 @@ Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<Subscription
                                                    : open_error(subscribed.error(), pattern);
   Feed& feed =
       subscriptions_.add_feed(std::make_unique<Feed>(subscription, wildcard, drops_, std::move(filter)));
+  if (!subscription->reads_past()) starts_.watch(feed, std::min(now, called_at));
   if (!wildcard) opener_.open_for_feed(now, feed);
   return {};
 }
@@ -55,6 +56,7 @@ void LocalTopics::unsubscribe(Time now, const SubscriptionState* subscription) {
   if (!feed) return;
   opener_.forget(*feed);
   last_values_.forget(*feed);
+  starts_.forget(*feed);
   dispatcher_.forget(*feed);
   history_.close_reader(now, *feed);
   replays_.forget(now, *feed);
@@ -64,6 +66,12 @@ void LocalTopics::unsubscribe(Time now, const SubscriptionState* subscription) {
   else if (feed->opened)
     core_.close_topic(now, feed->topic, Use::subscribe, feed->order());
   subscriptions_.remove_feed(*feed);
+}
+
+Result<void> LocalTopics::seek(Time now, const SubscriptionState* subscription, Start to) {
+  auto moved = history_.seek(now, subscription, to);
+  if (Feed* feed = moved ? subscriptions_.find_feed(subscription) : nullptr) starts_.forget(*feed);
+  return moved;
 }
 
 void LocalTopics::end_forbidden(Time now) {
@@ -150,6 +158,7 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       if (!route) break;
       if (notice.number == 0) log_conflict(now, *route, notice);
       pump_.on_quorum_change(notice);
+      starts_.on_topic_moved(*route);
       opener_.on_topic_moved(*route, notice);
       dispatcher_.on_topic_change(*route, notice);
       common_.waker->wake();
@@ -212,11 +221,12 @@ bool LocalTopics::process_pending(Time now) {
   const bool interests_changed = subscriptions_.interests_changed();
   subscriptions_.flush_interests(now);
   dispatcher_.notify_ready();
+  const bool starts_ran = starts_.process_pending(now);
   member_waiter_.process_pending(now);
   const bool last_values_ran = last_values_.process_pending(now);
   const bool audit_ran = audit_.process_pending(now);
-  return last_values_ran || audit_ran || readers_ran || replays_ran || pacer_ran || released || opener_ran ||
-         interests_changed;
+  return starts_ran || last_values_ran || audit_ran || readers_ran || replays_ran || pacer_ran || released ||
+         opener_ran || interests_changed;
 }
 
 void LocalTopics::close() {

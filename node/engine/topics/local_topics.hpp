@@ -6,6 +6,7 @@
 //   SubscriptionTable  the feeds, and which feeds receive which topic
 //   PublishPump        moves batches from outboxes into the core
 //   Dispatcher         delivers events, gaps and statuses to feeds
+//   StartWatch         keeps older events from the subscriptions that start now
 //   HistoryFeeds       history readers and durable cursors
 //   PrefixMover        moves handles and feeds to a new prefix topic
 //   LastValueFeeds     the last values of unreliable topics
@@ -22,9 +23,11 @@
 #include "node/engine/topics/member_waiter.hpp"
 #include "node/engine/topics/publish_pump.hpp"
 #include "node/engine/topics/replay_readers.hpp"
+#include "node/engine/topics/start_watch.hpp"
 #include "node/engine/topics/subscription_table.hpp"
 #include "node/engine/topics/topic_opener.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -44,8 +47,9 @@ class LocalTopics {
   void wait_members(Time now, std::shared_ptr<MembersRequest> request) {
     member_waiter_.add(now, std::move(request));
   }
+  // The application has asked for the subscription at `called_at`.
   Result<void> subscribe(Time now, const std::shared_ptr<SubscriptionState>& subscription,
-                         std::optional<EventFilter> filter);
+                         std::optional<EventFilter> filter, Time called_at = never);
   void unsubscribe(Time now, const SubscriptionState* subscription);
   // Ends the subscriptions that this peer's grant no longer covers.
   void end_forbidden(Time now);
@@ -58,9 +62,7 @@ class LocalTopics {
   Result<void> check_seek(Time now, const SubscriptionState* subscription, Start to) {
     return history_.check_seek(now, subscription, to);
   }
-  Result<void> seek(Time now, const SubscriptionState* subscription, Start to) {
-    return history_.seek(now, subscription, to);
-  }
+  Result<void> seek(Time now, const SubscriptionState* subscription, Start to);
   [[nodiscard]] Result<void> check_cursor_stored(const SubscriptionState* subscription) const {
     return history_.check_cursor_stored(subscription);
   }
@@ -81,6 +83,7 @@ class LocalTopics {
   // False: the message is not for this class, or is malformed.
   bool on_direct(Time now, const DirectMessage& message) {
     if (message.service == wire::Service::cursors) return cursors_.on_message(now, message);
+    if (message.service == wire::Service::starts) return starts_.on_message(now, message);
     if (message.service == wire::Service::pacing) return pacer_.on_message(now, message);
     if (message.service != wire::Service::last_values) return false;
     pump_.sign_previewed(now);
@@ -92,7 +95,9 @@ class LocalTopics {
   bool process_pending(Time now);
   // See PublishPump::pump.
   bool publish(Time now) { return pump_.pump(now); }
-  [[nodiscard]] Time next_deadline() const { return pump_.next_deadline(); }
+  [[nodiscard]] Time next_deadline() const {
+    return std::min(pump_.next_deadline(), starts_.next_deadline());
+  }
   // Wakes the subscriptions that have received items.
   void wake() { dispatcher_.wake(); }
 
@@ -121,6 +126,7 @@ class LocalTopics {
   CursorSurvey cursors_{core_};
   PublishPump pump_;
   Dispatcher dispatcher_;
+  StartWatch starts_{common_, core_, subscriptions_, dispatcher_};
   HistoryFeeds history_;
   ReplayReaders replays_;
   PrefixMover prefixes_;

@@ -12,6 +12,7 @@ namespace boato {
 
 void MemberWaiter::add(Time now, std::shared_ptr<MembersRequest> request) {
   const Time deadline = now + bounded(request->within);
+  core_.join_roster(now, request->topic);
   waits_.push_back({std::move(request), deadline});
 }
 

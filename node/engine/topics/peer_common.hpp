@@ -74,6 +74,9 @@ struct TopicHandle {
   std::shared_ptr<ReceiptBook> receipts;
   std::uint64_t life = 0;         // of one of a domain: as of its record
   std::atomic<bool> gone{false};  // deleted, while others of its domain go on
+  // The peer was out of touch when it created the topic, so the name may have another contract, or
+  // partitions.
+  std::atomic<bool> opened_blind{false};
   // Takes this handle's place when the name has moved to a prefix topic. It is set before `gone`.
   std::shared_ptr<TopicHandle> successor;
   // Any thread. The reference stays valid when the topic gets another contract.
@@ -127,7 +130,9 @@ struct TopicAccess {
                                  std::size_t envelope_bytes, std::shared_ptr<VerdictBook> verdicts);
   // Publication::wait with no time.
   static Result<Receipt> receipt(const Publication& publication);
-  // What must change before receipt() says something other than `timeout`. Null: it does already.
+  // Calls `done` when receipt() is final, however long a quorum is missing.
+  static void on_outcome(const Publication& publication, std::function<void(const Result<Receipt>&)> done);
+  // What must change before receipt() is final. Null: it is.
   static ChangeSignal* awaited_by(const Publication& publication);
   static const std::shared_ptr<PartitionRouter>& router(const Topic& topic) { return topic.router_; }
   static Topic make(std::shared_ptr<TopicHandle> handle, std::shared_ptr<PartitionRouter> router = {}) {

@@ -44,6 +44,17 @@ Error placement_error(const std::string& name) {
           name + " cannot have a placement: only disk, uniform and totally ordered topics have replicas"};
 }
 
+Error unknown_name_error(const std::string& name, LookupState lookup) {
+  if (lookup == LookupState::pending)
+    return {Errc::timeout, "no peer has said in time whether " + name + " exists: try again"};
+  return {Errc::no_quorum,
+          "this peer is cut off from its overlay, and does not know whether " + name + " exists"};
+}
+
+Error has_partitions_error(const std::string& name, std::uint32_t count, const std::string& more) {
+  return {Errc::conflict, name + " already exists with " + std::to_string(count) + " partitions" + more};
+}
+
 Error later_release_error(const std::string& name) {
   return {Errc::not_allowed, name + " uses a feature of a later release of boato: upgrade this peer"};
 }

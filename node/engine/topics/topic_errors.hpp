@@ -5,6 +5,9 @@
 #include <boato/result.hpp>
 #include <boato/topic.hpp>
 
+#include "overlay/core/directory/lookup_state.hpp"
+
+#include <cstdint>
 #include <string>
 
 namespace boato {
@@ -19,6 +22,10 @@ namespace boato {
                                    const Contract& declared);
 // Explains that the topic's order does not provide the order that a subscription requested.
 [[nodiscard]] Error order_error(const std::string& name, Order provided, Order requested);
+// The peer cannot say whether the name exists. The state is not `answered`.
+[[nodiscard]] Error unknown_name_error(const std::string& name, LookupState lookup);
+[[nodiscard]] Error has_partitions_error(const std::string& name, std::uint32_t count,
+                                         const std::string& more = {});
 [[nodiscard]] Error later_release_error(const std::string& name);
 [[nodiscard]] Error placement_error(const std::string& name);
 

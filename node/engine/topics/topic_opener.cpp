@@ -129,14 +129,21 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
   }
   if (!pending.tag) {
     if (awaits_discovery(now, pending, core_.domains().carrier(pending.name))) return false;
-    if (lacks_lookup(now, pending)) {
-      if (now < pending.deadline) return false;
-      request.answer.give(
-          Error{Errc::timeout, "the record of " + pending.name + " has not arrived in time: try again"});
+    const LookupState lookup = lookup_for_request(now, pending);
+    if (lookup == LookupState::pending && now < pending.deadline) return false;
+    const bool would_deny =
+        request.find_only || request.existing || (!request.contract && is_missing_group(pending));
+    if (lookup == LookupState::pending || (lookup == LookupState::out_of_touch && would_deny)) {
+      request.answer.give(unknown_name_error(pending.name, lookup));
       return true;
     }
-    if (request.resolves && known_partitions(core_, pending.name).split) {
-      request.answer.give(std::shared_ptr<TopicHandle>{});
+    if (const PartitionLayout layout = known_partitions(core_, pending.name);
+        layout.split && resolves_partitions(pending)) {
+      watch_other_partitions(now, layout.name_of(pending.name, 0));
+      if (request.contract)
+        request.answer.give(has_partitions_error(pending.name, layout.count));
+      else
+        request.answer.give(std::shared_ptr<TopicHandle>{});
       return true;
     }
     if (!request.contract && !request.removes && is_missing_group(pending)) {
@@ -165,6 +172,8 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     const TopicRecord* known = core_.directory().find(pending.name);
     pending.declares = pending.declares || (request.contract && (!known || known->implicit));
     request.declared = pending.declares;
+    const bool is_blind =
+        (!known || (known->implicit && !handles_.find(known->tag))) && core_.is_out_of_touch(now);
     const auto tag = handles_.open(now, pending.name, request.contract, pending.peer);
     if (!tag) {
       if (awaits_room(now, pending, tag.error()) ||
@@ -179,7 +188,9 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     }
     pending.tag = *tag;
     pending.handle = handles_.acquire(*tag, pending.name);
+    if (is_blind) pending.handle->opened_blind = true;
     ensure_route(*tag, pending.name);
+    watch_other_partitions(now, pending.name);
   }
 
   // A prefix topic may have arrived while the request waited for its topic to become ready.
@@ -239,7 +250,9 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   }
   if (is_missing_group(pending)) {
     if (awaits_group(now, pending)) return false;
-    reject_feed(feed, no_group_error(pending.name));
+    const bool is_absent = !core_.is_out_of_touch(now) || !core_.directory().lives(pending.name).empty();
+    reject_feed(feed, is_absent ? no_group_error(pending.name)
+                                : unknown_name_error(pending.name, LookupState::out_of_touch));
     return true;
   }
   if (feed.optimistic() && !(carrier && carrier->contract.order == Order::total)) {
@@ -267,11 +280,14 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
 }
 
 bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier) {
+  // The questions of an offline leaf go to its next parent.
+  if (core_.is_offline(now) && core_.self().is_leaf())
+    static_cast<void>(ask_neighbours(now, pending, carrier));
   if (now >= pending.discovery_deadline || core_.is_offline(now)) return false;
   // A record from the data folder names no members until the peer has met a neighbour.
   const bool usable = carrier && (!carrier->contacts.empty() || !carrier->replicas.empty());
   const bool certain = carrier && !may_have_other_carrier(pending, *carrier);
-  const auto awaits_lookup = [&] { return awaits_neighbours(now, pending, carrier); };
+  const auto awaits_lookup = [&] { return ask_neighbours(now, pending, carrier) == LookupState::pending; };
   // A declaration or a removal must not rest on a record that a neighbour has already removed.
   const bool changes =
       certain && pending.request &&
@@ -287,24 +303,51 @@ bool TopicOpener::awaits_discovery(Time now, PendingOpen& pending, const TopicRe
   return awaits_lookup();
 }
 
-// A guest starts with an empty directory, so only a finished lookup shows that a name is free.
-bool TopicOpener::lacks_lookup(Time now, PendingOpen& pending) {
-  return (core_.self().flags & wire::flag_guest) != 0 && !core_.self().is_leaf() && !core_.is_offline(now) &&
-         !core_.domains().carrier(pending.name) && awaits_neighbours(now, pending, nullptr);
+// A declaration may hide partitions or contradict another one, so an implicit topic of the name proves
+// nothing.
+LookupState TopicOpener::lookup_for_request(Time now, PendingOpen& pending) {
+  const TopicRecord* carrier = core_.domains().carrier(pending.name);
+  if (carrier ? !carrier->implicit || !pending.request->contract
+              : resolves_partitions(pending) && known_partitions(core_, pending.name).split)
+    return LookupState::answered;
+  // The record of its domain is still on its way.
+  if (!carrier && core_.directory().find(pending.name)) return LookupState::pending;
+  return ask_neighbours(now, pending, carrier);
 }
 
 bool TopicOpener::resolves_partitions(const PendingOpen& pending) {
-  return pending.request ? pending.request->resolves : pending.feed->subscription().options().all_partitions;
+  if (!pending.request) return pending.feed->subscription().options().all_partitions;
+  return pending.request->resolves || (pending.request->contract && !pending.name.starts_with("boato/"));
 }
 
-// The two questions travel together.
-bool TopicOpener::awaits_neighbours(Time now, PendingOpen& pending, const TopicRecord* carrier) {
+// The two questions travel together. They are asked again when a peer that was out of touch has other links.
+LookupState TopicOpener::ask_neighbours(Time now, PendingOpen& pending, const TopicRecord* carrier) {
+  const bool may_know_more =
+      std::exchange(pending.links_asked, core_.links().revision()) != core_.links().revision() ||
+      !core_.is_out_of_touch(now);
+  const auto ask = [&](LookupState& state, const std::string& name) {
+    if (state == LookupState::pending || (state == LookupState::out_of_touch && may_know_more))
+      state = core_.ask_about(now, name);
+  };
+  ask(pending.lookup, pending.name);
   const std::string first = pending.name + "/0";
-  pending.looked_up = pending.looked_up || core_.look_up(now, pending.name);
-  pending.looked_up_partition = pending.looked_up_partition || (carrier && !carrier->implicit) ||
-                                !resolves_partitions(pending) || !is_topic_name(first) ||
-                                core_.look_up(now, first);
-  return !pending.looked_up || !pending.looked_up_partition;
+  if ((carrier && !carrier->implicit) || !resolves_partitions(pending) || !is_topic_name(first))
+    return pending.lookup;
+  ask(pending.partition_lookup, first);
+  const bool has_partition_answer = pending.partition_lookup == LookupState::answered;
+  return pending.lookup == LookupState::pending || has_partition_answer ? pending.lookup
+                                                                        : pending.partition_lookup;
+}
+
+// A leaf has only the records that it asks for. Offline, it needs all partitions to place a key.
+void TopicOpener::watch_other_partitions(Time now, const std::string& name) {
+  const TopicRecord* record = core_.self().is_leaf() ? core_.directory().find(name) : nullptr;
+  const std::size_t slash = name.rfind('/');
+  if (!record || slash == std::string::npos) return;
+  for (std::uint32_t index = PartitionLayout::count_in(record->contract); index-- > 0;)
+    if (const std::string other = name.substr(0, slash + 1) + std::to_string(index);
+        !core_.directory().find(other))
+      static_cast<void>(core_.ask_about(now, other));
 }
 
 // A name that is not declared itself gives way to a record that may still be on its way. The peer asks before
@@ -374,7 +417,7 @@ void TopicOpener::reroute(Time now) {
         former && carrier->created_us >= former->created_us && !feed->subscription().reads_past();
     reopen(now, *feed, carrier->name + " was declared: its contract applies to " + name + " from here on");
     pending_.back().from_first_event = waited;
-    pending_.back().looked_up = true;
+    pending_.back().lookup = LookupState::answered;
   }
   subscriptions_.remove_unused_routes();
 }
@@ -388,9 +431,11 @@ const TopicOpener::Route& TopicOpener::ensure_route(TopicTag tag, const std::str
 void TopicOpener::attach_feed(Time now, Feed& feed, TopicTag tag) {
   const std::string& name = feed.subscription().pattern();
   prefixes_.follow_shadowed(now, feed);
+  watch_other_partitions(now, name);
   const TopicRecord* record = core_.domains().prefix_of(name) ? nullptr : core_.directory().find(name);
   const Route& route = ensure_route(tag, name);
   feed.opened = true;
+  feed.opened_blind = core_.is_out_of_touch(now);
   feed.topic = tag;
   feed.named = record ? record->tag : tag;
   subscriptions_.attach(tag, feed);

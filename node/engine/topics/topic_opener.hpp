@@ -2,9 +2,9 @@
 // TopicOpener opens topics in the core for publishers and for subscriptions that name one topic. It reopens
 // a subscription when its topic is deleted or replaced. Loop thread only.
 //
-// Opening an unknown name creates the topic. TopicOpener delays this until the peer has bootstrapped and has
-// asked its neighbours, or a short timeout has passed, so that it does not create a topic that already
-// exists.
+// Opening an unknown name creates the topic, so TopicOpener first asks the neighbours. Without their answers
+// it creates nothing and calls nothing absent, however long it waits. A peer that is out of touch has nobody
+// left to ask. It still creates topics for its own programs, but it calls none absent either.
 #pragma once
 
 #include "node/engine/base/answer.hpp"
@@ -81,13 +81,14 @@ class TopicOpener {
     Feed* feed = nullptr;
     std::shared_ptr<PeerCommon> peer;  // for the handle of a request
     Time queued_at{};
-    Time discovery_deadline = never;      // ends the wait for bootstrap, for replicas and for a domain
-    Time deadline = never;                // ends the wait for the topic to become ready
-    std::optional<TopicTag> tag;          // set once the topic of a request is open
-    std::shared_ptr<TopicHandle> handle;  // keeps that topic from being released
-    bool looked_up = false;               // the neighbours were asked about the name
-    bool looked_up_partition = false;     // and about its first partition
-    bool declares = false;                // the request creates the topic, so it waits for the replicas
+    Time discovery_deadline = never;            // ends the wait for bootstrap, for replicas and for a domain
+    Time deadline = never;                      // ends the wait for the topic to become ready
+    std::optional<TopicTag> tag;                // set once the topic of a request is open
+    std::shared_ptr<TopicHandle> handle;        // keeps that topic from being released
+    LookupState lookup = LookupState::pending;  // of the name
+    LookupState partition_lookup = LookupState::pending;  // of its first partition
+    std::size_t links_asked = 0;                          // the revision of the links at the last question
+    bool declares = false;          // the request creates the topic, so it waits for the replicas
     bool from_first_event = false;  // the feed waited in an implicit topic when its carrier was declared
     bool creates_no_topic = false;  // the feed reads history, and its topic was removed or refused
   };
@@ -96,8 +97,10 @@ class TopicOpener {
   bool advance_request(Time now, PendingOpen& pending);
   bool advance_feed(Time now, PendingOpen& pending);
   [[nodiscard]] bool awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier);
-  [[nodiscard]] bool lacks_lookup(Time now, PendingOpen& pending);
-  [[nodiscard]] bool awaits_neighbours(Time now, PendingOpen& pending, const TopicRecord* carrier);
+  // `answered` if the request needs no question.
+  [[nodiscard]] LookupState lookup_for_request(Time now, PendingOpen& pending);
+  [[nodiscard]] LookupState ask_neighbours(Time now, PendingOpen& pending, const TopicRecord* carrier);
+  void watch_other_partitions(Time now, const std::string& name);
   [[nodiscard]] static bool resolves_partitions(const PendingOpen& pending);
   [[nodiscard]] bool may_have_other_carrier(const PendingOpen& pending, const TopicRecord& carrier) const;
   [[nodiscard]] Error request_error(Errc code, const TopicRequest& request) const;

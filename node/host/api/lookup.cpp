@@ -38,9 +38,15 @@ PartitionLayout find_partitions(const Peer& peer, const std::string& name, Durat
   return layout ? *layout : PartitionLayout{};
 }
 
-void fetch_record_at_leaf(const Peer& peer, std::string_view name) {
-  if (PeerCommon& common = *PeerAccess::impl(peer).common; common.is_leaf && is_topic_pattern(name))
-    static_cast<void>(await_call(common, look_up_topic(common, std::string{name}, std::chrono::seconds{10})));
+Result<void> fetch_record(const Peer& peer, std::string_view name) {
+  constexpr Duration within = std::chrono::seconds{8};
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  if (!is_topic_pattern(name) || (!common.is_leaf && is_known_name(peer, name))) return {};
+  const auto layout = await_call(common, look_up_partitions(common, std::string{name}, within));
+  if (!layout) return layout.error();
+  if (layout->split) return {};
+  const auto found = await_call(common, look_up_topic(common, std::string{name}, within));
+  return found ? Result<void>{} : found.error();
 }
 
 }  // namespace boato

@@ -22,7 +22,8 @@ namespace boato {
 // The name of a node in the register, whether it is up or not. Empty for other peers.
 [[nodiscard]] std::string registered_name(const Peer& peer, const PeerId& id);
 
-// A leaf has only the records that it has asked for. Other peers return at once.
-void fetch_record_at_leaf(const Peer& peer, std::string_view name);
+// Brings the record of a name or of its partitions here, so that the functions above can say that it is
+// absent. An error means that they cannot: timeout, no_quorum, closed.
+[[nodiscard]] Result<void> fetch_record(const Peer& peer, std::string_view name);
 
 }  // namespace boato

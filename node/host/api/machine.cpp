@@ -97,6 +97,21 @@ Result<Machine::Done> Machine::submit(Bytes operation, Duration within, std::opt
   return place(operation, {}, within, expect);
 }
 
+// A duplicate gets no number. The first operation precedes a mark that is published after its refusal.
+Result<Machine::Done> Machine::submit_once(Bytes operation, const ProducerSequence& producer,
+                                           Duration within) {
+  if (producer.name.empty()) return Error{Errc::bad_config, "submit_once needs the name of a producer"};
+  const SteadyTime deadline = steady_after(within);
+  auto done = place(operation, {}, within, {}, producer);
+  if (!done || !done->duplicate) return done;
+  const auto left = std::chrono::ceil<Duration>(deadline - std::chrono::steady_clock::now());
+  done = place({}, MachineReplica::mark_type, std::max(left, Duration{0}), {});
+  if (!done) return Error{Errc::timeout, "the operation is ordered, but this replica has not applied it yet"};
+  Done first = state_->replica->result_of(producer).value_or(*done);
+  first.duplicate = true;
+  return first;
+}
+
 Result<void> Machine::post(Bytes operation, std::function<void(const Result<Done>&)> done,
                            std::optional<std::uint64_t> expect) {
   const auto sent = state_->replica->send(operation, {}, expect, std::move(done));
@@ -112,22 +127,22 @@ Result<std::uint64_t> Machine::read_latest(const std::function<void()>& look, Du
 }
 
 Result<Machine::Done> Machine::place(Bytes operation, std::string_view type, Duration within,
-                                     std::optional<std::uint64_t> expect) {
+                                     std::optional<std::uint64_t> expect, const ProducerSequence& producer) {
   const SteadyTime deadline = steady_after(within);
   const auto answer = std::make_shared<Answer<Result<Done>>>();
   const auto give = [answer](const Result<Done>& done) { answer->give(done); };
-  auto sent = state_->replica->send(operation, type, expect, give);
+  auto sent = state_->replica->send(operation, type, expect, give, producer);
   while (!sent && sent.error().code == Errc::would_block && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds{1});
-    sent = state_->replica->send(operation, type, expect, give);
+    sent = state_->replica->send(operation, type, expect, give, producer);
   }
   if (!sent) return sent.error();
-  // The caller may be the thread that would report a rejection, so it reads the receipt itself. That wait
-  // ends early without a quorum.
-  for (bool open = expect.has_value(); open && std::chrono::steady_clock::now() < deadline;) {
+  // The caller may be the thread that would report a rejection, so it reads the receipt itself.
+  if (expect || !producer.name.empty()) {
     const auto receipt = sent->wait(std::chrono::ceil<Duration>(deadline - std::chrono::steady_clock::now()));
     if (!receipt && receipt.error().code == Errc::expect_failed) answer->give(receipt.error());
-    open = !receipt && !await_answer(*answer, steady_after(std::chrono::milliseconds{5}));
+    if (receipt && receipt->duplicate && !producer.name.empty())
+      answer->give(Done{.result = {}, .duplicate = true});
   }
   const auto done = await_answer(*answer, deadline);
   static_cast<void>(state_->replica->take_waiting(sent->id().seq));
@@ -144,8 +159,9 @@ Result<std::uint64_t> Machine::read(std::uint64_t at_least, const std::function<
   };
   if (ChangeWait{replica.changes()}.until(has_read, steady_after(within))) return *seen;
   const std::uint64_t present = replica.applied();
-  Error error{Errc::timeout, "this replica is at version " + std::to_string(present) + ", not yet at " +
-                                 std::to_string(at_least)};
+  Error error{Errc::timeout, at_least == 0 ? "this replica has not read the operations yet"
+                                           : "this replica is at version " + std::to_string(present) +
+                                                 ", not yet at " + std::to_string(at_least)};
   error.number = present;
   return error;
 }

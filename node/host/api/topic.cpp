@@ -5,6 +5,7 @@
 #include <boato/topic.hpp>
 
 #include "node/host/api/blocking.hpp"
+#include "node/host/api/outcomes.hpp"
 
 #include <thread>
 
@@ -40,6 +41,12 @@ Result<Receipt> Publication::wait(Duration within) const {
     if (!ChangeWait{*awaited}.until([&] { return TopicAccess::awaited_by(*this) != awaited; }, deadline))
       break;
   return TopicAccess::receipt(*this);
+}
+
+bool has_outcome(const Publication& publication) { return TopicAccess::awaited_by(publication) == nullptr; }
+
+void on_outcome(const Publication& publication, std::function<void(const Result<Receipt>&)> done) {
+  TopicAccess::on_outcome(publication, std::move(done));
 }
 
 Result<Publication> Topic::publish(Bytes payload, const PublishOptions& options) {

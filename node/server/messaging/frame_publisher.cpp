@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/server/messaging/frame_publisher.hpp"
 
+#include "node/host/api/outcomes.hpp"
 #include "node/server/base/request_schema.hpp"
 #include "node/util/json_parser.hpp"
 
@@ -76,15 +77,17 @@ bool FramePublisher::report_receipts(Unanswered& part, bool search) {
   bool blocked = false;
   unanswered_events_ -= std::erase_if(part.events, [&](const Accepted& event) {
     if (blocked) return false;
-    const auto receipt = event.publication.wait(Duration{0});
-    if (receipt) {
-      extend_run(FrameKind::receipts, event.id, receipt->id, receipt->reached, receipt->number);
-    } else if (receipt.error().code != Errc::timeout) {
-      answer(event.id, outcome_json(receipt, part.topic, {}));
-    } else {
+    auto receipt = event.publication.wait(Duration{0});
+    // A missing quorum does not end the wait, because the client has a time limit of its own.
+    if (!receipt && !has_outcome(event.publication)) {
       blocked = !search;
       return false;
     }
+    if (!receipt) receipt = event.publication.wait(Duration{0});
+    if (receipt)
+      extend_run(FrameKind::receipts, event.id, receipt->id, receipt->reached, receipt->number);
+    else
+      answer(event.id, outcome_json(receipt, part.topic, {}));
     return true;
   });
   return part.events.empty();

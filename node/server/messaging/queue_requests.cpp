@@ -4,6 +4,7 @@
 #include "node/format/item_json.hpp"
 #include "node/format/queue_json.hpp"
 #include "node/server/base/request_fields.hpp"
+#include "node/server/messaging/pending_outcome.hpp"
 #include "node/util/text.hpp"
 
 namespace boato {
@@ -85,18 +86,12 @@ bool QueueRequests::put(Id id, const Put& put, std::string_view payload, Publish
     const auto begun = ack_and_put(id, put, *queue, bytes(payload), options);
     return begun ? true : refuse(begun.error());
   }
-  // The receipt waits for this lock, so that it follows the line that says `accepted`.
-  const auto order = std::make_shared<std::mutex>();
-  const std::lock_guard accepted_first{*order};
-  options.on_receipt = [mailbox = mailbox_, id, name = put.queue, order,
-                        from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
-    const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);
-    const std::lock_guard lock{*order};
-    mailbox->put(envelope(id, to_line(put_outcome(receipt, name, took)), true));
-  };
+  const auto outcome = std::make_shared<PendingOutcome>(mailbox_, id, put_outcome);
+  const auto accepted_first = outcome->hold();
+  options.on_receipt = outcome->on_receipt();
   const auto sent = queue->try_put(bytes(payload), {std::move(options), put.delay, put.once});
   if (!sent) return sent.error().code != Errc::would_block && refuse(sent.error());
-  answer(id, Json{{"t", "accepted"}, {"id", to_text(sent->id())}, {"topic", put.queue}}, false);
+  answer(id, outcome->accept(*sent, put.queue), false);
   return true;
 }
 

@@ -16,6 +16,7 @@
 #include "node/server/base/topic_lookup.hpp"
 #include "node/server/messaging/key_value_requests.hpp"
 #include "node/server/messaging/log_requests.hpp"
+#include "node/server/messaging/pending_outcome.hpp"
 #include "node/util/json_parser.hpp"
 #include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
@@ -258,20 +259,12 @@ void Session::stage(Id id, const Json& request, Result<std::string> payload) {
 bool Session::publish(Publish& what) {
   if (what.put) return queues_.put(what.id, *what.put, what.payload, what.request->options());
   const std::string& topic = what.request->topic();
-  // The receipt waits for this lock, because the event's partition is known only after the call.
-  const auto chosen = std::make_shared<std::pair<std::mutex, std::string>>();
-  const std::lock_guard choosing{chosen->first};
-  const auto sent = what.request->try_publish(
-      what.payload, [mailbox = mailbox_, id = what.id, chosen,
-                     from = std::chrono::steady_clock::now()](const Result<Receipt>& receipt) {
-        const auto took = std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now() - from);
-        const std::lock_guard lock{chosen->first};
-        mailbox->put(envelope(id, to_line(outcome_json(receipt, chosen->second, took)), true));
-      });
+  const auto outcome = std::make_shared<PendingOutcome>(mailbox_, what.id, outcome_json);
+  const auto accepted_first = outcome->hold();
+  const auto sent = what.request->try_publish(what.payload, outcome->on_receipt());
   if (!sent && sent.error().code == Errc::would_block) return false;
   if (!sent) return answer(what.id, refusal_json(sent.error(), topic), true), true;
-  chosen->second = sent->topic();
-  answer(what.id, Json{{"t", "accepted"}, {"id", to_text(sent->id())}, {"topic", chosen->second}}, false);
+  answer(what.id, outcome->accept(*sent, std::string{sent->topic()}), false);
   return true;
 }
 
@@ -331,7 +324,10 @@ void Session::on_commit(Id id, const Json& request, Subscribed& subscribed) {
 
 void Session::on_topic(Id id, const Json& request) {
   const std::string name = text_in(request, "topic");
-  fetch_record_at_leaf(hub_.peer(), name);
+  // The other requests open the topic, which has a lookup of its own.
+  if (!flag_in(request, "create") && !flag_in(request, "find_partitions") &&
+      number_in(request, "wait_subs") == 0)
+    if (const auto fetched = fetch_record(hub_.peer(), name); !fetched) return refuse(id, fetched.error());
   if (const auto changed = administer_topic(hub_, request)) {
     if (!*changed) return refuse(id, changed->error());
     return (*changed)->is_null() ? answer_done(id) : answer(id, **changed, true);

@@ -161,6 +161,18 @@ void PeerContext::update_isolation(Time now) {
   isolated_until_ = membership.joined() && !(in_minority_ && has_silent_nodes_)
                         ? std::max(neighbours_expected_until_, guests_expected_until_)
                         : never;
+  if (is_out_of_touch(now))
+    in_touch_since_ = never;
+  else if (in_touch_since_ == never && met_a_peer_ && bootstrapped())
+    in_touch_since_ = now;
+}
+
+// The only storage node misses no declaration with replicas, whoever else is away.
+bool PeerContext::is_out_of_touch(Time now) const {
+  if (!membership.joined() || (in_minority_ && has_silent_nodes_)) return true;
+  if (now >= neighbours_expected_until_ || membership.is_last_node()) return false;
+  const NodeEntry* own = nodes.find(self.id);
+  return !own || !own->is_storage_node() || nodes.storage_nodes() > 1;
 }
 
 Duration PeerContext::bootstrap_timeout() const {

@@ -74,6 +74,10 @@ class PeerContext {
   [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
   // The peer has no neighbour, and the last one has fallen silent. The reference follows later changes.
   [[nodiscard]] const bool& cut_off() const { return cut_off_; }
+  // Topics and events may exist that neither this peer nor its neighbours know of.
+  [[nodiscard]] bool is_out_of_touch(Time now) const;
+  // Since then the peer has had a current directory and a neighbour's view of the overlay. never: it has not.
+  [[nodiscard]] Time in_touch_since() const { return in_touch_since_; }
   // When a link to a node last ended by silence, as in a partition. A crashed process closes its links.
   [[nodiscard]] Time last_silence() const { return last_silence_; }
   // A device that has no neighbour works with what it remembers.
@@ -126,7 +130,7 @@ class PeerContext {
   Time neighbours_expected_until_{};
   Time guests_expected_until_{};
   Time isolated_until_{};
-  Time last_silence_ = never;
+  Time last_silence_ = never, in_touch_since_ = never;
   Time offline_from_{};  // never: the peer has a neighbour; Time{}: it has not had one
   bool last_link_was_silent_ = false, cut_off_ = false;
   bool turned_away_ = false;  // a busy seed refused this peer during bootstrap

@@ -4,6 +4,7 @@
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
 #include "overlay/core/replicas/voter_releases.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/membership/replica_history.hpp"
 #include "overlay/past/numbered_reader.hpp"
 #include "overlay/past/reading.hpp"
@@ -184,7 +185,7 @@ void Reconfigurator::apply_configuration(Time now, TopicState& topic, const Topi
   if (const TotalOrder* total = topic.delivery.total();
       total && total->begun() && total->generation() == 0 &&
       wire::recoveries_in(record.configuration()) > wire::recoveries_in(r.number) && !topic.on_disk())
-    peer_.fx.tell({TopicNotice::Kind::absent, topic.tag, {}, record.created_us, {}});
+    UnknownLoss{LossCause::other_log, topic.tag, record.created_us}.report(peer_.fx);
   const wire::ReplicaSet before = std::exchange(r.set, record.replicas);
   const bool named = r.set.has(peer_.self.id);
   r.number = record.configuration();
@@ -258,7 +259,8 @@ void Reconfigurator::adopt_record(Time now, TopicState& topic, const TopicRecord
   replicas_.discard_voter_journal(topic);
   // A reader that is live has passed the place of the events that the other log had.
   if (topic.on_disk() && !topic.ordering && was_told_live(topic))
-    peer_.fx.tell({TopicNotice::Kind::absent, topic.tag, record.creator, record.created_us, {}});
+    UnknownLoss{LossCause::other_declaration, topic.tag, record.created_us, {}, record.creator}.report(
+        peer_.fx);
   if (topic.history_server) topic.history_server->trimmer = {};
   r.set = record.replicas;
   const bool named = r.set.has(peer_.self.id);

@@ -2,6 +2,7 @@
 #include "overlay/core/delivery/absence_watch.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/past/reading.hpp"
 #include "overlay/wire/records.hpp"
@@ -283,7 +284,7 @@ void AbsenceWatch::watch_crowded_topics(Time now) {
 }
 
 void AbsenceWatch::report(TopicTag topic, Time since) {
-  peer_.fx.tell({TopicNotice::Kind::absent, topic, {}, peer_.self.wall_us(since), {}});
+  UnknownLoss{LossCause::absence, topic, peer_.self.wall_us(since)}.report(peer_.fx);
 }
 
 }  // namespace boato

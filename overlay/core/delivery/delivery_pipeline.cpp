@@ -294,7 +294,8 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
   const TotalOrder* hidden = wire::is_total(topic.contract().order) ? nullptr : topic.delivery.total();
   const bool awaited_first = hidden && hidden->next_number() == 1;
   topic.delivery.on_deadline(now, peer_.fx);
-  if (awaited_first && hidden->next_number() > 1) topic.multicast.report_unproven(now, peer_.fx);
+  if (awaited_first && hidden->next_number() > 1)
+    topic.multicast.report_unproven(now, LossCause::late_start, peer_.fx);
   release(now, topic);
 }
 
@@ -311,14 +312,14 @@ void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Los
     for (auto& reading : topic.readers.plain())
       if (reading->takes()) reading->reader.on_missed(now, topic.streams[stream].tag(), range.last, peer_.fx);
   if (may_predate_subscription(topic, lost)) {
-    topic.multicast.report_unproven(now, peer_.fx);
+    topic.multicast.report_unproven(now, LossCause::late_start, peer_.fx);
     return topic.delivery.start_at(stream, range.last, peer_.fx);
   }
   if (!expired) {
     peer_.fx.count(Counter::events_lost, range.count());
     peer_.fx.drop(DropReason::lost, topic.tag, key.publisher, range.count());
     if (follows_uncommitted(topic, peer_.links, stream, key, range.first)) {
-      topic.multicast.report_unproven(now, peer_.fx);
+      topic.multicast.report_unproven(now, LossCause::publisher_gone, peer_.fx);
       return topic.delivery.on_gap(stream, key, range, GapReason::not_for_you, peer_.fx);
     }
   }
@@ -332,7 +333,7 @@ void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const 
   if (topic.is_channel() && !ranges.empty()) queries_.request_newest_number(topic);
   for (const Puller::Lost& lost : ranges) report_gap(now, topic, lost);
   if (!topic.multicast.take_unconfirmed_loss()) return;
-  topic.multicast.report_unproven(now, peer_.fx);
+  topic.multicast.report_unproven(now, LossCause::publisher_gone, peer_.fx);
   tell_readers_of_unknown_loss(topic, peer_.fx);
 }
 

@@ -39,30 +39,48 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
   return lookup;
 }
 
-bool NameLookup::poll(Time now, std::string_view name) {
-  if (peer_.self.is_leaf())
-    return peer_.watches.want(now, name) || peer_.is_offline(now) || !peer_.membership.has_seeds();
+LookupState NameLookup::poll_parent(Time now, std::string_view name) {
+  if (peer_.watches.want(now, name)) return LookupState::answered;
+  if (peer_.is_offline(now)) return LookupState::out_of_touch;
+  return peer_.membership.has_seeds() || peer_.links.parent() ? LookupState::pending : LookupState::answered;
+}
+
+// One frozen neighbour must not hold up every new name. A node that is in touch has a whole directory, and
+// counts as an answer.
+bool NameLookup::awaits_answers(Time now, const Lookup& lookup) const {
+  const auto is_linked = [&](LinkId link) { return peer_.links.find(link) != nullptr; };
+  const auto silent = static_cast<std::size_t>(std::ranges::count_if(lookup.unanswered, is_linked));
+  if (silent == 0) return false;
+  const bool counts_itself = (peer_.self.flags & wire::flag_guest) == 0 && peer_.in_touch_since() != never;
+  return now < lookup.until || lookup.answers + (counts_itself ? 1 : 0) <= silent;
+}
+
+LookupState NameLookup::poll(Time now, std::string_view name) {
+  if (peer_.self.is_leaf()) return poll_parent(now, name);
   auto at = lookups_.find(name);
   if (at == lookups_.end()) at = lookups_.emplace(name, start(now, name)).first;
   Lookup& lookup = at->second;
-  const bool awaits_answers =
-      std::ranges::any_of(lookup.unanswered, [&](LinkId link) { return peer_.links.find(link) != nullptr; });
-  const bool awaits_records =
-      std::ranges::any_of(lookup.records, [&](TopicTag tag) { return peer_.directory.fetching(tag); });
   const bool is_guest = (peer_.self.flags & wire::flag_guest) != 0;
-  if (is_guest && (lookup.is_answered ? awaits_records : awaits_answers)) {
+  // A node has a version of the other records already, and in a busy topic a newer one is always on its way.
+  const bool awaits_records =
+      std::ranges::any_of(is_guest || now < lookup.until ? lookup.records : lookup.missing,
+                          [&](TopicTag tag) { return peer_.directory.fetching(tag); });
+  if (awaits_records || awaits_answers(now, lookup)) {
     lookup.until = std::max(lookup.until, now);
-    return false;
+    return LookupState::pending;
   }
-  if ((awaits_answers || awaits_records) && now < lookup.until) return false;
-  if (is_guest && !(lookup.is_answered && lookup.missing.empty())) {
-    if (Lookup again = start(now, name); !again.unanswered.empty()) lookup = std::move(again);
+  if (lookup.answers == 0 || !lookup.missing.empty()) {
+    Lookup again = start(now, name);
+    const bool has_asked = !again.unanswered.empty();
+    if (has_asked) lookup = std::move(again);
     lookup.until = std::max(lookup.until, now);
     // A guest that has lost its links keeps the unfinished lookup until it can ask again.
-    if (lookup.is_answered || !lookup.unanswered.empty() || has_lost_all_nodes(peer_)) return false;
+    if (has_asked || (is_guest && (lookup.answers > 0 || has_lost_all_nodes(peer_))))
+      return LookupState::pending;
   }
+  const bool is_complete = lookup.missing.empty() && !peer_.is_out_of_touch(now);
   lookups_.erase(at);
-  return true;
+  return is_complete ? LookupState::answered : LookupState::out_of_touch;
 }
 
 void NameLookup::on(const LinkInfo& from, const wire::NameQuery& message) {
@@ -82,7 +100,7 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
   const auto at =
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
   if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
-  at->second.is_answered = true;
+  ++at->second.answers;
   const auto lives = peer_.directory.lives(at->first);
   wire::TopicNames names;
   for (const wire::TopicVersion& record : message.records) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/core/base/peer_context.hpp"
+#include "overlay/core/directory/lookup_state.hpp"
 
 #include <functional>
 #include <map>
@@ -17,10 +18,10 @@ class NameLookup {
  public:
   explicit NameLookup(PeerContext& peer) : peer_{peer} {}
 
-  // Starts a lookup unless one is running. Returns true, once, when every neighbour has answered and their
-  // records have arrived, or after CoreConfig::name_lookup_within. A guest has no other way to learn of
-  // removed topics, so it waits for at least one answer. It asks again until the named records have arrived.
-  [[nodiscard]] bool poll(Time now, std::string_view name);
+  // Starts a lookup unless one is running, and forgets it once it has ended. It ends when every neighbour has
+  // answered and the named records have arrived. After CoreConfig::name_lookup_within, a majority is enough.
+  // A guest has no directory of its own, so it stays pending while it has no link.
+  [[nodiscard]] LookupState poll(Time now, std::string_view name);
   void on(const LinkInfo& from, const wire::NameQuery& message);
   void on(Time now, const LinkInfo& from, const wire::NameAnswer& message);
   // A push with a genesis counts as the record's arrival, whether or not the directory has accepted it.
@@ -35,10 +36,13 @@ class NameLookup {
     std::vector<LinkId> unanswered{};
     std::vector<TopicTag> records{};  // that the answers have named
     std::vector<TopicTag> missing{};  // of those, the ones that this peer has never received
-    bool is_answered = false;
+    std::size_t answers = 0;
   };
 
   [[nodiscard]] Lookup start(Time now, std::string_view name);
+
+  [[nodiscard]] LookupState poll_parent(Time now, std::string_view name);
+  [[nodiscard]] bool awaits_answers(Time now, const Lookup& lookup) const;
 
   PeerContext& peer_;
   std::map<std::string, Lookup, std::less<>> lookups_;

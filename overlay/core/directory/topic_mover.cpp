@@ -2,6 +2,7 @@
 #include "overlay/core/directory/topic_mover.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <array>
@@ -96,7 +97,8 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
                           : reason_of_move(winner)});
   // The subscribers have missed what was published in the other topic while they were in this one.
   if (!implicit && snapshot.uses.delivers())
-    peer_.fx.tell({TopicNotice::Kind::absent, winner.tag, winner.creator, peer_.self.wall_us(opened), {}});
+    UnknownLoss{LossCause::other_declaration, winner.tag, peer_.self.wall_us(opened), {}, winner.creator}
+        .report(peer_.fx);
 
   // The topic takes the place of the old one. Order channels can keep the table full all the same.
   TopicState* topic = &manager_.instantiate(now, winner);

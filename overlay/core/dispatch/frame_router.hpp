@@ -20,6 +20,7 @@
 #include "overlay/core/outbox/disk_outbox.hpp"
 #include "overlay/core/streams/anti_entropy.hpp"
 #include "overlay/core/streams/cache_trimmer.hpp"
+#include "overlay/core/streams/cause_keeper.hpp"
 #include "overlay/core/streams/stream_refusals.hpp"
 #include "overlay/core/streams/stream_retirer.hpp"
 #include "overlay/core/topics/number_poller.hpp"
@@ -79,6 +80,7 @@ class FrameRouter {
   void process_waiting_repairs(Time now);
   void end_iteration() { repairs_.end_turn(); }
   [[nodiscard]] CacheTrimmer& cache_trimmer() { return cache_trimmer_; }
+  [[nodiscard]] CauseKeeper& causes() { return causes_; }
 
  private:
   // A frame whose kind has been read. `in` stands before the fields.
@@ -157,6 +159,7 @@ class FrameRouter {
   NumberPoller poller_{peer_, topics_, delivery_, rosters_};
   StreamRefusals refusals_{peer_, topics_};
   CacheTrimmer cache_trimmer_{peer_, topics_};
+  CauseKeeper causes_{peer_, topics_};
 };
 
 }  // namespace boato

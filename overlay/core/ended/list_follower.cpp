@@ -163,7 +163,7 @@ bool ListFollower::receive_page() {
     if (!missed.empty()) continue;
     // The entries in between have expired.
     if (is_owed && entries_between(context_.member_position(), entry.position) != 1)
-      topic.multicast.report_unproven(context_.now, context_.peer.fx);
+      topic.multicast.report_unproven(context_.now, LossCause::forgotten_streams, context_.peer.fx);
     topic.multicast.raise_mark({entry.position, std::max(topic.multicast.mark(), entry.incarnation.raw())});
     StreamRetirer{context_.peer}.retire_listed(context_.now, topic, entry);
   }

@@ -20,7 +20,11 @@ bool DirectMessages::send(const PeerId& to, TopicTag topic, wire::Service servic
   }
   const TopicState* state = topics_.find(topic);
   const MemberRecord* member = state ? state->members().find(to) : nullptr;
-  if (member && member->dialable) peer_.fx.dial(dial_member(*member, true));
+  if (member && member->dialable)
+    peer_.fx.dial(dial_member(*member, true));
+  else if (const TopicRecord* record = peer_.directory.find(topic);
+           !member && record && record->replicas.has(to))
+    peer_.dial_replica(*record, to);
   return false;
 }
 

@@ -19,7 +19,7 @@ class DirectMessages {
  public:
   DirectMessages(PeerContext& peer, const TopicTable& topics) : peer_{peer}, topics_{topics} {}
 
-  // False: there is no link, and nothing was sent. A member of the topic is dialled then.
+  // False: there is no link, and nothing was sent. A member or a replica of the topic is dialled then.
   bool send(const PeerId& to, TopicTag topic, wire::Service service, Bytes body);
   [[nodiscard]] std::vector<DirectMessage> take() { return std::exchange(received_, {}); }
   [[nodiscard]] bool pending() const { return !received_.empty(); }

@@ -26,6 +26,9 @@ class TopicRole {
 
   // A guest that publishes much joins the roster, because only a member can route by content.
   [[nodiscard]] bool publishes_much() const { return published_outside_ >= outside_bytes_max; }
+  // So does a guest whose application waits for members.
+  void require_roster() { requires_roster_ = true; }
+  [[nodiscard]] bool needs_roster() const { return requires_roster_ || publishes_much(); }
   // True: the guest must join now.
   [[nodiscard]] bool note_published_outside(std::size_t bytes) {
     if (!outside()) return false;
@@ -49,6 +52,7 @@ class TopicRole {
   static constexpr std::size_t outside_bytes_max = std::size_t{64} << 10;
 
   Kind kind_ = Kind::none;
+  bool requires_roster_ = false;
   std::size_t published_outside_ = 0;
   std::vector<LinkId> reported_mesh_;
   Time last_guest_batch_{};

@@ -160,7 +160,7 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
   // A guest must be in the roster to receive events or sequence numbers, or to address a group.
   const bool guest = (peer_.self.flags & wire::flag_guest) != 0;
   topic.role.set_outside(guest && !peer_.self.is_leaf() && !topic.wants_events() && !topic.ordering &&
-                         !is_group_topic(topic.name) && !topic.role.publishes_much());
+                         !is_group_topic(topic.name) && !topic.role.needs_roster());
   if (topic.replication) {
     if (topic.uses.publishes() || topic.replica() || topic.multicast.wants_history() ||
         !topic.readers.empty())

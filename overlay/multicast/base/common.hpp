@@ -53,11 +53,6 @@ namespace boato {
   return chosen;
 }
 
-// Tells the subscribers that they may have missed events since that time, whose numbers nobody can confirm.
-inline void report_unknown_loss(const MulticastContext& context, Time since, Effects& fx) {
-  fx.tell({TopicNotice::Kind::absent, context.tag, {}, context.self.wall_us(since), {}});
-}
-
 // Closes the link that a malformed message came from.
 inline void refuse_malformed(const MulticastContext& context, const LinkInfo& from, Effects& fx) {
   fx.refuse(DropReason::malformed, from.id, from.peer, context.tag);

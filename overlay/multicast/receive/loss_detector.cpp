@@ -80,7 +80,7 @@ bool LossDetector::is_cause_lost(Time now, StreamTag stream, Seq cause, Effects&
     return false;
   const auto publisher = judge_.holders().publisher_of(stream);
   if (!publisher || !publisher_is_present(context_.roster, context_.links, *publisher))
-    positions_.report_unproven(now, fx);
+    positions_.report_unproven(now, LossCause::lost_cause, fx);
   return true;
 }
 

@@ -2,6 +2,7 @@
 #include "overlay/multicast/selective/voucher.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/roster/member_dial.hpp"
@@ -385,9 +386,11 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
   const Stream& s = context_.streams[w.stream];
   const bool is_orphan = w.orphan_since != never;
   if (!context_.reliable) return false;
-  // NEWS is not signed, so its numbers do not count while the publisher is a member.
+  // NEWS is not signed, so its numbers do not count while the publisher is a member. A leaf has them from its
+  // parent, which may have started above them.
   const Seq committed = context_.decided && w.urgent ? w.hurried : Seq{};
-  const Seq known = std::max({s.highest(), w.refused, w.answered, committed, is_orphan ? w.exists : Seq{}});
+  const Seq heard = is_orphan || context_.has_sponsor() ? w.exists : Seq{};
+  const Seq known = std::max({s.highest(), w.refused, w.answered, committed, heard});
   const bool has_doubt = is_orphan && w.doubt_since != never && !context_.decided;
   if (known > s.frontier() || has_doubt) {
     const auto verdict = judge_.judge_holes(now, s.tag(), std::max(known, next(s.frontier())));
@@ -402,7 +405,9 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
     const bool has_left = gone && (gone->last->flags & wire::flag_leaving) != 0;
     const bool has_unknown_loss = s.frontier() < upto && !has_left;
     if (has_doubt || has_unknown_loss)
-      report_unknown_loss(context_, std::min(std::exchange(w.doubt_since, never), w.whole_at), fx);
+      UnknownLoss{LossCause::publisher_gone, context_.tag,
+                  context_.self.wall_us(std::min(std::exchange(w.doubt_since, never), w.whole_at))}
+          .report(fx);
     std::vector<SeqRange> unknown;
     s.each_hole({next(s.frontier()), upto}, [&](SeqRange hole) {
       unknown.push_back(hole);
@@ -525,8 +530,9 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved, co
     w->doubt_since = never;
     if (w->orphan_since == never) w->whole_at = w->asked_since;
   }
-  // An heir of the publisher that cannot help us on is as good as none.
-  if (w->orphan_since == never || w->vouched > before) w->attempts = 0;
+  // An heir of the publisher that cannot help us on is as good as none, and so is such a parent.
+  const bool is_stuck_leaf = context_.has_sponsor() && s.frontier() < w->exists;
+  if ((w->orphan_since == never && !is_stuck_leaf) || w->vouched > before) w->attempts = 0;
   w->every = missing == Seq{} ? std::min(2 * w->every, rest()) : context_.config.vouch_every;
   w->due = missing != Seq{}                ? now + rng_.jitter(context_.config.vouch_again)
            : s.frontier() < m.upto || more ? now + rng_.jitter(context_.config.vouch_after)

@@ -55,9 +55,9 @@ bool StartPositions::may_be_too_low() const {
          !BOATO_MUTANT(mutant::events_before_subscription_lost);
 }
 
-void StartPositions::report_unproven(Time now, Effects& fx) {
+void StartPositions::report_unproven(Time now, LossCause cause, Effects& fx) {
   if (std::exchange(unproven_reported_at_, now) != now)
-    report_unknown_loss(context_, participation_.subscribed_since(), fx);
+    UnknownLoss{cause, context_.tag, context_.self.wall_us(participation_.subscribed_since())}.report(fx);
 }
 
 // A batch that arrived before the start positions came from a member that knew of the subscription. It must

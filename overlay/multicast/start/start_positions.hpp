@@ -3,6 +3,7 @@
 // The member that supplied them may have known little, because it was cut off or all members were new.
 #pragma once
 
+#include "overlay/effects/unknown_loss.hpp"
 #include "overlay/multicast/base/participation.hpp"
 #include "overlay/multicast/repair/puller.hpp"
 #include "overlay/multicast/selective/voucher.hpp"
@@ -37,7 +38,7 @@ class StartPositions {
   // Events above a start position may still be older than the subscription.
   [[nodiscard]] bool may_be_too_low() const;
   // Reports a gap for the whole time of the subscription.
-  void report_unproven(Time now, Effects& fx);
+  void report_unproven(Time now, LossCause cause, Effects& fx);
 
  private:
   [[nodiscard]] Seq adjust_to_received(StreamTag tag, Seq position) const;

@@ -204,6 +204,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {2103, "engine", "a pause repeats the event that has caused it", "programs", 1},
       {2104, "engine", "one replica's answer is enough for a key", "programs", 1},
       {2105, "engine", "a publisher forgets the last partition", "programs", 1},
+      {2106, "engine", "a subscription from now takes older events", "programs", 1},
   };
   return faults;
 }

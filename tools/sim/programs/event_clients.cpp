@@ -60,12 +60,14 @@ EventSubscriber::EventSubscriber(const Context& context, EventOracle& oracle, co
   wanted_.is_filtered = habits.chance(0.3) && !is_member();
   is_polled_ = habits.chance(0.3) || is_member();
   is_slow_ = habits.chance(0.3);
+  is_hasty_ = Rng{habits}.fork("haste").chance(0.6) && process_.start > 1 && !is_member();
   if (wanted_.is_filtered) options_.where = event_filter;
   if (is_slow_) options_.queue_bytes_max = 600;
   wanted_.label = name + " (" + std::string{wanted_.topic ? wanted_.topic->name : all_event_topics} +
                   (wanted_.is_filtered ? ", filtered" : "") + (is_polled_ ? ", polled" : "") +
                   (is_slow_ ? ", slow" : "");
   if (wanted_.topic && wanted_.topic->durability == Durability::disk) choose_start(name, habits);
+  is_hasty_ = is_hasty_ && !wanted_.first_number;
   if (options_.durable.empty()) wanted_.label += ", process " + std::to_string(process_.start);
   wanted_.label += ')';
 }
@@ -90,11 +92,14 @@ void EventSubscriber::choose_start(const std::string& name, Rng& habits) {
 Async<> EventSubscriber::run() {
   for (const EventTopicSpec& spec : event_topics) {
     const auto declare = [&] { return declare_event_topic(peer_, spec); };
-    if (!wanted_.topic || wanted_.topic == &spec) co_await insist<Topic>("declare a topic", declare);
+    if (!is_hasty_ && (!wanted_.topic || wanted_.topic == &spec))
+      co_await insist<Topic>("declare a topic", declare);
   }
-  co_await rest(10);
+  if (!is_hasty_) co_await rest(10);
   reading_ = &oracle_.begin_reading(process_, wanted_);
   const auto subscribe = [this] {
+    reading_->called_at = stage_.now();
+    reading_->called_on = WallTime{Duration{static_cast<Duration::rep>(peer_.clock->wall_us())}};
     if (is_member()) return join_group_call(peer_, std::string{wanted_.topic->group}, patience);
     std::function<void(const Item&)> handler;
     if (!is_polled_) handler = [this](const Item& item) { on_item(item); };

@@ -39,6 +39,7 @@ class EventSubscriber final : public Client {
   Subscribed wanted_;
   SubscribeOptions options_;
   bool is_polled_ = false, is_slow_ = false;
+  bool is_hasty_ = false;  // It subscribes when its process starts, before the peer has found anybody.
   Subscribed* reading_ = nullptr;
   Subscription subscription_;
 };

@@ -64,7 +64,7 @@ void EventOracle::on_item(Subscribed& reading, const Item& item) {
   if (const auto* event = std::get_if<Event>(&item)) return on_event(reading, *event);
   if (const auto* gap = std::get_if<Gap>(&item)) {
     stage_.count(gap->between ? "gaps_with_a_period" : "gaps");
-    stage_.log(reading.process, reading.label + " gets a gap in " + gap->topic);
+    stage_.log(reading.process, reading.label + " gets a gap in " + gap->topic + " " + gap->cause);
     reading.gaps.emplace_back(stage_.now(), *gap);
   }
   const auto* status = std::get_if<Status>(&item);
@@ -88,6 +88,7 @@ void EventOracle::on_event(Subscribed& reading, const Event& event) {
   const bool is_known = !reading.events.insert(index).second;
   if (!reading.recent.insert(index).second || (is_known && !reading.may_repeat))
     return complain("repeat", " again");
+  if (!reading.first_number) check_start(reading, index, event);
   if (reading.is_filtered && rest_of(index) != 0) complain("filter", ", which its filter does not take");
   const std::string topic{event.topic()};
   if (std::exchange(reading.last_seq[{topic, event.id().publisher, event.id().incarnation}], event.id().seq) >
@@ -100,6 +101,38 @@ void EventOracle::on_event(Subscribed& reading, const Event& event) {
   if (event.number() < reading.first_number.value_or(0)) complain("start", " before its start");
 }
 
+void EventOracle::check_start(const Subscribed& reading, std::uint64_t index, const Event& event) {
+  const Published& published = events_[index - 1];
+  if (published.acknowledged_at >= reading.called_at) return;
+  // "An event that was stored less than a second before the call may still be in transit, and count as new."
+  if (reading.called_at - published.acknowledged_at < std::chrono::seconds{1})
+    return stage_.excuse("in_transit");
+  // "So may an older one whose time lies after the call, by clocks that differ, if it arrives without repair
+  // or the topic has no replicas."
+  const bool has_replicas = published.spec->durability == Durability::disk;
+  if (event.time() + std::chrono::seconds{1} >= reading.called_on && (event.hops() > 0 || !has_replicas))
+    return stage_.excuse("dated_after_the_call");
+  stage_.violation("early",
+                   reading.label + " gets " + name_of(index) + ", which was acknowledged " +
+                       std::to_string((reading.called_at - published.acknowledged_at).count() / 1000) +
+                       " ms before the call");
+}
+
+// The gap is idle if the subscription has every event of the topic that it may have wanted by then.
+void EventOracle::check_gaps(const Subscribed& reading) {
+  for (const auto& [told_at, gap] : reading.gaps) {
+    bool is_on_disk = false, has_missed = false;
+    for (std::uint64_t event = 1; gap.between && event < next_event(); ++event) {
+      const Published& published = events_[event - 1];
+      if (published.topic != gap.topic) continue;
+      is_on_disk = published.spec->durability == Durability::disk;
+      has_missed = has_missed || (published.at <= told_at && !reading.events.contains(event) &&
+                                  (reading.first_number || published.acknowledged_at >= reading.called_at));
+    }
+    if (is_on_disk && !has_missed) stage_.count("idle_gaps:" + gap.cause);
+  }
+}
+
 bool EventOracle::is_owed(const Subscribed& reading, std::uint64_t event) const {
   const Published& published = events_[event - 1];
   if (published.acknowledged_at == never ||
@@ -109,6 +142,10 @@ bool EventOracle::is_owed(const Subscribed& reading, std::uint64_t event) const 
   // "The publisher crashes after `stored`: delivered if a peer that holds it survives."
   if (published.spec->durability == Durability::memory && !stage_.is_up(published.process)) return false;
   if (!reading.first_number) {
+    // "If it starts more than five seconds after the call, it gets the events in between, or one gap."
+    if (published.spec->durability == Durability::disk &&
+        published.at > reading.called_at + std::chrono::seconds{5})
+      return true;
     const auto ready = reading.ready_at.find(reading.topic ? reading.topic->name : published.topic);
     return ready == reading.ready_at.end() ? published.at > stage_.plan().healed() + std::chrono::minutes{1}
                                            : published.at > ready->second;
@@ -147,6 +184,7 @@ void EventOracle::check_end() {
   for (const auto& [label, reading] : readings_) {
     if (!stage_.is_up(reading.process) || (reading.may_skip && reading.process.start > 1)) continue;
     if (reading.ready_at.empty()) stage_.violation("resume", label + " never becomes ready");
+    check_gaps(reading);
     for (std::uint64_t event = 1; event < next_event(); ++event)
       if (is_owed(reading, event) && !reading.events.contains(event)) check_missing(reading, event);
   }

@@ -6,6 +6,8 @@
 //   order      It gets each stream in order, and a total order by rising numbers.
 //   filter     It gets only events that its filter takes.
 //   start      It gets no event below the number at which it has asked to start.
+//   early      A subscription from now gets no event that was acknowledged before it was called.
+//   idle       A gap with a period in a disk topic has an event that the subscription has missed.
 //   missed     It gets every acknowledged event that it is owed, or a gap for it.
 //   loss       No acknowledged event of a disk topic becomes a gap, because these worlds lose no disk.
 #pragma once
@@ -48,6 +50,8 @@ struct Subscribed {
   std::optional<std::uint64_t> first_number{};  // It reads the history from here. Empty: it starts now.
 
   ProcessId process{};
+  Time called_at{};                                     // of the call that has made the subscription
+  WallTime called_on{};                                 // by the subscriber's clock
   std::map<std::string, Time, std::less<>> ready_at{};  // by topic; a pattern has one for each
   std::set<std::uint64_t> events{};
   std::vector<std::pair<Time, Gap>> gaps{};
@@ -71,6 +75,11 @@ class EventOracle {
   void on_receipt(std::uint64_t event, const Result<Receipt>& receipt);
   [[nodiscard]] std::vector<std::uint64_t> acknowledged_in(const EventTopicSpec& topic) const;
 
+  // A publisher has had an event acknowledged, so the topic's declaration has returned.
+  [[nodiscard]] bool is_declared(const EventTopicSpec& topic) const {
+    return !acknowledged_in(topic).empty();
+  }
+
   // A reading with the label of an earlier one continues that one.
   Subscribed& begin_reading(ProcessId process, const Subscribed& wanted);
   void on_ready(Subscribed& reading, const std::string& topic) {
@@ -92,6 +101,8 @@ class EventOracle {
   };
 
   void on_event(Subscribed& reading, const Event& event);
+  void check_start(const Subscribed& reading, std::uint64_t index, const Event& event);
+  void check_gaps(const Subscribed& reading);
   void note_number(std::uint64_t event, std::uint64_t number);
   [[nodiscard]] bool is_owed(const Subscribed& reading, std::uint64_t event) const;
   void check_missing(const Subscribed& reading, std::uint64_t event);

@@ -4,6 +4,7 @@
 #include "tools/sim/process/sim_engine.hpp"
 #include "tools/sim/programs/event_clients.hpp"
 #include "tools/sim/programs/key_client.hpp"
+#include "tools/sim/programs/lookup_client.hpp"
 #include "tools/sim/programs/machine_client.hpp"
 #include "tools/sim/programs/request_client.hpp"
 #include "tools/sim/programs/worker_client.hpp"
@@ -58,6 +59,7 @@ ProgramList Cast::program(PeerCommon& peer, ProcessId process) {
   for (const WorkKind kind : {WorkKind::group, WorkKind::bound_queue})
     if (has_role(plan.has_workers)) clients.push_back(std::make_unique<WorkerClient>(context(), work_, kind));
   if (has_role(plan.has_machine)) clients.push_back(std::make_unique<MachineClient>(context(), machine_));
+  if (has_role()) clients.push_back(std::make_unique<LookupClient>(context(), events_));
   return clients;
 }
 

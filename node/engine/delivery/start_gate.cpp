@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/engine/delivery/start_gate.hpp"
+
+#include "node/engine/base/mutants.hpp"
+#include "node/engine/base/ports.hpp"
+#include "overlay/membership/topic_record.hpp"
+#include "overlay/wire/batch.hpp"
+#include "overlay/wire/contract.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t gate_bytes_max = std::size_t{4} << 20, gate_item_bytes = 128;
+// A busy topic always has events in transit, and asking about them would cost every subscriber a round trip.
+constexpr Duration in_transit_for = std::chrono::milliseconds{250};
+constexpr Duration clock_lead_max = std::chrono::seconds{1};
+constexpr Duration gate_wait_told_after = std::chrono::seconds{2};
+// Repair finds an old stream within seconds. Fetching all of a long history takes longer.
+constexpr Duration gate_opens_after = std::chrono::minutes{1},
+                   used_gate_opens_after = std::chrono::minutes{10};
+
+StreamKey stream_of_batch(const Delivery& delivery) {
+  const wire::BatchView batch = wire::view_of(delivery.batch.bytes());
+  return {batch.publisher, batch.incarnation};
+}
+
+std::size_t held_cost(const StartGate::Held& held) {
+  const auto* delivery = std::get_if<Delivery>(&held.item);
+  return gate_item_bytes + (delivery ? delivery->batch.size() : 0);
+}
+
+}  // namespace
+
+StartGate::StartGate(const Self& self, const TopicRecord& record, Time called_at, bool has_filter)
+    : self_{self}, called_at_{called_at}, repairs_look_live_{has_filter || self.is_leaf()} {
+  reset(record);
+}
+
+// Nothing repairs an unreliable topic, so it brings no old event.
+void StartGate::reset(const TopicRecord& record) {
+  topic_ = record.id;
+  has_replicas_ = !record.replicas.empty();
+  retention_ = wire::retention_in_caches(record.contract);
+  orders_streams_ = record.contract.order > Order::fifo;
+  is_open_ = (held_.empty() && record.contract.reliability == Reliability::unreliable) ||
+             BOATO_MUTANT(mutant::old_events_pass_the_gate);
+  evidence_.reset();
+  asked_about_.clear();
+  calm_since_ = never;
+}
+
+// A clock spares a question, or causes a gap, but never drops an event in silence. The time of the call is
+// derived from the monotonic clock, because a device sets its wall clock when it gets a network.
+std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, const Delivery& delivery,
+                                                      std::uint64_t time_us) {
+  const StreamKey stream = stream_of_batch(delivery);
+  const bool is_live = delivery.hops > 0 || stream == StreamKey{self_.id, self_.incarnation};
+  const Duration age{static_cast<Duration::rep>(clock.wall_us() - time_us)};
+  const bool seems_old = age > clock.now() - called_at_ + (is_live ? in_transit_for : Duration{0});
+  if ((is_live || !has_replicas_) && !seems_old && age >= -clock_lead_max) return StartEvidence::Bounds{};
+  auto bounds = bounds_of(stream);
+  // The linked members may have been cut off from the publisher too, so they cannot show that an event is
+  // new.
+  if (bounds && !has_replicas_ && !bounds->is_first_hand && seems_old && (!is_live || repairs_look_live_))
+    bounds->most = Seq{UINT64_MAX};
+  return bounds;
+}
+
+bool StartGate::is_behind_held(const StreamKey& stream) const {
+  return orders_streams_ ? !held_.empty() : waiting_.contains(stream);
+}
+
+StreamTag StartGate::tag_of(const StreamKey& stream) const {
+  return wire::stream_tag(*self_.crypto, topic_, stream.publisher, stream.incarnation);
+}
+
+// Without replicas, a stream may come from members that were out of reach during an earlier survey.
+std::optional<StartEvidence::Bounds> StartGate::bounds_of(const StreamKey& stream) {
+  const auto bounds = evidence_ ? evidence_->of(tag_of(stream)) : std::nullopt;
+  if (!bounds || has_replicas_ || bounds->is_first_hand || asked_about_.contains(stream)) return bounds;
+  evidence_.reset();
+  return std::nullopt;
+}
+
+std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::uint64_t time_us) {
+  const auto& delivery = std::get<Delivery>(events.item);
+  const StreamKey stream = stream_of_batch(delivery);
+  const bool must_wait = is_behind_held(stream);
+  if (!must_wait && opened_.contains(stream)) return 0;
+  const auto bounds = must_wait ? std::nullopt : judge(clock, delivery, time_us);
+  if (!bounds) {
+    hold(clock.now(), stream, events);
+    return events.count;
+  }
+  const std::uint64_t before = wire::first_of(delivery.batch.bytes()).raw() + events.index - 1;
+  const auto dropped = static_cast<std::uint32_t>(
+      std::min<std::uint64_t>(events.count, std::max(bounds->most.raw(), before) - before));
+  if (dropped > 0) {
+    owes_gap_ = owes_gap_ || before + dropped > bounds->least.raw();
+    calm_since_ = never;
+  }
+  if (dropped == events.count) return dropped;
+  opened_.insert(stream);
+  // Whatever follows a new event in a total order is new.
+  is_open_ = delivery.number > 0 && wire::is_total(delivery.order);
+  return dropped;
+}
+
+std::optional<GapNotice> StartGate::admit(Time now, const GapNotice& gap, const FeedTopic& from) {
+  const StreamKey stream{gap.publisher, gap.incarnation};
+  const bool must_wait = is_behind_held(stream);
+  if (!must_wait && (opened_.contains(stream) || (!gap.by_number && gap.publisher == PeerId{}))) return gap;
+  std::optional<Seq> old;
+  if (gap.by_number && evidence_ && evidence_->is_complete) old = Seq{evidence_->number};
+  if (const auto bounds = gap.by_number ? std::nullopt : bounds_of(stream)) old = bounds->least;
+  if (must_wait || !old) {
+    hold(now, stream, {gap, from});
+    return std::nullopt;
+  }
+  if (gap.last <= *old) return std::nullopt;
+  GapNotice rest = gap;
+  rest.first = std::max(gap.first, next(*old));
+  return rest;
+}
+
+void StartGate::hold(Time now, const StreamKey& stream, Held item) {
+  held_since_ = std::min(held_since_, now);
+  if (waiting_.insert(stream).second) ask_about(stream);
+  held_bytes_ += held_cost(item);
+  held_.push_back(std::move(item));
+  while (held_bytes_ > gate_bytes_max && held_.size() > 1) drop_oldest();
+}
+
+void StartGate::drop_oldest() {
+  const Held& oldest = held_.front();
+  if (const auto* delivery = std::get_if<Delivery>(&oldest.item)) {
+    Seq& skipped = skipped_[tag_of(stream_of_batch(*delivery))];
+    skipped = std::max(skipped,
+                       Seq{wire::first_of(delivery->batch.bytes()).raw() + oldest.index + oldest.count - 1});
+    has_overflowed_ = true;
+  } else {
+    owes_gap_ = true;
+  }
+  held_bytes_ -= held_cost(oldest);
+  held_.pop_front();
+}
+
+void StartGate::on_late_start(std::map<StreamTag, Seq> skipped) {
+  for (const StreamKey& stream : opened_) skipped.erase(tag_of(stream));
+  skipped_.merge(skipped);
+}
+
+void StartGate::set_evidence(std::shared_ptr<StartEvidence> evidence) {
+  evidence_ = std::move(evidence);
+  judged_revision_ = 0;
+  for (const StreamKey& stream : waiting_) ask_about(stream);
+}
+
+void StartGate::ask_about(const StreamKey& stream) {
+  if (!evidence_ || evidence_->is_complete) return;
+  evidence_->awaited.insert(stream.publisher);
+  asked_about_.insert(stream);
+}
+
+std::deque<StartGate::Held> StartGate::take_judgeable() {
+  if (!evidence_ || std::exchange(judged_revision_, evidence_->revision) == evidence_->revision) return {};
+  waiting_.clear();
+  held_bytes_ = 0;
+  return std::exchange(held_, {});
+}
+
+// A start position of a stream that no witness knows stands for no event.
+bool StartGate::take_gap() {
+  if (evidence_ && evidence_->is_complete)
+    for (const auto& [stream, upto] : std::exchange(skipped_, {})) {
+      const auto known = evidence_->streams.find(stream);
+      owes_gap_ =
+          owes_gap_ || (known == evidence_->streams.end() ? has_overflowed_ : upto > known->second.least);
+    }
+  return owes_gap_ && !std::exchange(has_told_gap_, true);
+}
+
+bool StartGate::take_long_wait(Time now) {
+  if (held_.empty()) held_since_ = never;
+  return held_since_ <= now - gate_wait_told_after && !std::exchange(has_told_wait_, true);
+}
+
+void StartGate::review(Time now, bool is_calm) {
+  calm_since_ = is_calm && !needs_evidence() ? std::min(calm_since_, now) : never;
+  const Duration patience = evidence_ ? used_gate_opens_after : gate_opens_after;
+  is_open_ =
+      is_open_ || (calm_since_ <= now - patience && now - called_at_ >= retention_ + 2 * gate_opens_after);
+}
+
+}  // namespace boato

@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+// Keeps events that are older than a subscription away from it, in one topic. Loop thread only.
+//
+// The core starts a stream wherever the first member that it reaches says, and at the first event if it
+// reaches none. The gate judges the first events of each stream. One that is plainly new opens its stream.
+// Any other waits here until there is evidence, and is then dropped or passed.
+//
+// Invariants: the gate passes the items of a stream in their order, and of all streams if the topic orders
+// them. It drops an event only if the event is proven older than the call, or if it requests the one gap.
+#pragma once
+
+#include "node/engine/delivery/backlog.hpp"
+#include "node/engine/delivery/start_evidence.hpp"
+#include "overlay/effects/effects.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/stream/stream_key.hpp"
+
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <variant>
+
+namespace boato {
+
+class ClockPort;
+struct TopicRecord;
+
+class StartGate {
+ public:
+  // Live output of the core, as far as it is for one subscription.
+  struct Held {
+    std::variant<Delivery, GapNotice> item;
+    FeedTopic from;
+    std::uint32_t index = 0, count = 0;  // of a delivery: the part of its batch
+  };
+
+  StartGate(const Self& self, const TopicRecord& record, Time called_at, bool has_filter);
+
+  // The topic has another contract, so the evidence must be gathered again.
+  void reset(const TopicRecord& record);
+  // Returns how many of the events are dropped from the front. The caller delivers the others.
+  [[nodiscard]] std::uint32_t admit(const ClockPort& clock, const Held& events, std::uint64_t time_us);
+  // Returns the part of the gap that the caller reports.
+  [[nodiscard]] std::optional<GapNotice> admit(Time now, const GapNotice& gap, const FeedTopic& from);
+  // The core has begun late, and has skipped the streams up to these numbers.
+  void on_late_start(std::map<StreamTag, Seq> skipped);
+
+  [[nodiscard]] bool needs_evidence() const { return !held_.empty() || !skipped_.empty(); }
+  [[nodiscard]] bool has_evidence() const { return evidence_ != nullptr; }
+  void set_evidence(std::shared_ptr<StartEvidence> evidence);
+  // The held items, if the evidence has grown. The caller passes them through admit() again.
+  [[nodiscard]] std::deque<Held> take_judgeable();
+  // True once: events from the time between the call and the start may be missing.
+  [[nodiscard]] bool take_gap();
+  // True once: items have waited long enough to tell the application.
+  [[nodiscard]] bool take_long_wait(Time now);
+  [[nodiscard]] bool holds_items() const { return !held_.empty(); }
+
+  // `is_calm`: repair can find every old event now. The gate opens for good after a while of that, and
+  // once the caches have dropped every event that is older than the call.
+  void review(Time now, bool is_calm);
+  [[nodiscard]] bool is_open() const { return is_open_; }
+
+ private:
+  // Null: the events must wait.
+  [[nodiscard]] std::optional<StartEvidence::Bounds> judge(const ClockPort& clock, const Delivery& delivery,
+                                                           std::uint64_t time_us);
+  [[nodiscard]] bool is_behind_held(const StreamKey& stream) const;
+  [[nodiscard]] StreamTag tag_of(const StreamKey& stream) const;
+  [[nodiscard]] std::optional<StartEvidence::Bounds> bounds_of(const StreamKey& stream);
+  void hold(Time now, const StreamKey& stream, Held item);
+  void ask_about(const StreamKey& stream);
+  void drop_oldest();
+
+  const Self& self_;
+  const Time called_at_;
+  const bool repairs_look_live_;  // A filtering member or a leaf gets them with the hops of a live event.
+  TopicId topic_;
+  bool has_replicas_ = false, orders_streams_ = false, is_open_ = false;
+  Duration retention_{0};  // of the caches, in a topic without replicas
+  std::set<StreamKey> opened_, waiting_, asked_about_;
+  std::deque<Held> held_;
+  std::size_t held_bytes_ = 0;
+  Time held_since_ = never, calm_since_ = never;
+  std::map<StreamTag, Seq> skipped_;  // The subscription gets none of these events, whatever their age.
+  std::shared_ptr<StartEvidence> evidence_;
+  std::uint64_t judged_revision_ = 0;
+  bool owes_gap_ = false, has_told_gap_ = false, has_told_wait_ = false, has_overflowed_ = false;
+};
+
+// The start of a subscription from now. A feed has one until all of its gates are open.
+struct SubscriptionStart {
+  Time called_at{};
+  std::uint64_t called_us = 0;  // by the wall clock
+  // A topic with replicas, or one without, may be older than the call although the peer learns of it now.
+  bool gates_replicated = true, gates_others = true;
+  std::map<TopicTag, StartGate> gates{};
+
+  [[nodiscard]] WallTime called_on() const {
+    return WallTime{Duration{static_cast<Duration::rep>(called_us)}};
+  }
+};
+
+}  // namespace boato

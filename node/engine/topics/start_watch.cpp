@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/engine/topics/start_watch.hpp"
+
+#include "overlay/effects/unknown_loss.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/roster/roster.hpp"
+
+#include <algorithm>
+
+namespace boato {
+namespace {
+
+constexpr Duration gates_reviewed_every = std::chrono::seconds{10};
+// A peer that has been in touch for so long knows every topic with replicas that is older than the
+// subscription.
+constexpr Duration subscription_young_for = std::chrono::minutes{1};
+// Other topics can begin in a minority too. By then the caches have dropped their older events, by default.
+constexpr Duration cached_events_last_for = std::chrono::minutes{12};
+
+}  // namespace
+
+void StartWatch::watch(Feed& feed, Time called_at) {
+  const auto waited = static_cast<std::uint64_t>((common_.clock->now() - called_at).count());
+  feed.start =
+      std::make_unique<SubscriptionStart>(SubscriptionStart{called_at, common_.clock->wall_us() - waited});
+  watched_.insert(&feed);
+}
+
+void StartWatch::forget(Feed& feed) {
+  feed.start.reset();
+  watched_.erase(&feed);
+  waiting_.erase(&feed);
+}
+
+void StartWatch::on_topic_moved(const SubscriptionTable::Route& route) {
+  const TopicRecord* record = core_.directory().find(route.tag);
+  if (!record) return;
+  survey_.cancel(route.tag);
+  for (const auto& subscriber : route.subscribers) {
+    if (!subscriber.feed->start) continue;
+    SubscriptionStart& start = *subscriber.feed->start;
+    if (const auto gate = start.gates.find(route.tag); gate != start.gates.end()) gate->second.reset(*record);
+  }
+}
+
+bool StartWatch::process_pending(Time now) {
+  waiting_.merge(dispatcher_.gated());
+  dispatcher_.gated().clear();
+  const bool had_work = !waiting_.empty();
+  std::erase_if(waiting_, [&](Feed* feed) { return !serve(now, *feed); });
+  const bool has_asked = survey_.step(now);
+  if (has_asked) std::erase_if(waiting_, [&](Feed* feed) { return !serve(now, *feed); });
+  if (!watched_.empty() && now >= review_at_) {
+    review_at_ = now + gates_reviewed_every;
+    std::erase_if(watched_, [&](Feed* feed) { return !waiting_.contains(feed) && review(now, *feed); });
+  }
+  return had_work && has_asked;
+}
+
+bool StartWatch::serve(Time now, Feed& feed) {
+  if (!feed.start) return false;
+  bool waits = false;
+  std::erase_if(feed.start->gates, [&](const auto& entry) {
+    if (subscriptions_.find_route(entry.first) && core_.directory().find(entry.first)) return false;
+    if (entry.second.holds_items())
+      dispatcher_.tell_unknown_gap(feed, feed.subscription().pattern(), feed.start->called_on(),
+                                   to_string(LossCause::late_start));
+    return true;
+  });
+  for (auto& [tag, gate] : feed.start->gates) {
+    serve_gate(now, feed, tag, gate);
+    waits = waits || gate.needs_evidence();
+  }
+  return waits;
+}
+
+void StartWatch::serve_gate(Time now, Feed& feed, TopicTag tag, StartGate& gate) {
+  const SubscriptionStart& start = *feed.start;
+  const SubscriptionTable::Route& route = *subscriptions_.find_route(tag);
+  if (gate.needs_evidence() && !gate.has_evidence())
+    gate.set_evidence(survey_.open(now, tag, start.called_at, start.called_us));
+  dispatcher_.release(route, feed, gate);
+  if (!gate.take_long_wait(now)) return;
+  Status status;
+  status.kind = Status::Kind::lagging;
+  status.topic = *route.name;
+  status.detail =
+      std::string{"waiting for "} +
+      (core_.directory().find(tag)->replicas.empty() ? "the members" : "a quorum of the replicas") + " of " +
+      *route.name + " to say which events are older than this subscription";
+  dispatcher_.notify(feed, std::move(status));
+}
+
+bool StartWatch::can_repair(TopicTag tag) const {
+  const TopicRecord* record = core_.directory().find(tag);
+  const Roster* roster = core_.roster(tag);
+  if (!record || !roster || core_.in_touch_since() == never || !core_.topic_ready(tag)) return false;
+  const auto is_member = [&](const PeerId& replica) { return roster->find(replica) != nullptr; };
+  return record->replicas.empty() ||
+         std::cmp_greater_equal(std::ranges::count_if(record->replicas.voters(), is_member),
+                                record->replicas.quorum());
+}
+
+bool StartWatch::review(Time now, Feed& feed) {
+  SubscriptionStart& start = *feed.start;
+  if ((feed.wildcard() || !start.gates.empty()) &&
+      std::max(start.called_at, core_.in_touch_since()) <= now - subscription_young_for)
+    start.gates_replicated = false;
+  start.gates_others = start.gates_replicated || now - start.called_at < cached_events_last_for;
+  for (auto& [tag, gate] : start.gates) gate.review(now, can_repair(tag));
+  if (start.gates_others) return false;
+  std::erase_if(start.gates, [&](const auto& entry) {
+    return entry.second.is_open() || !subscriptions_.find_route(entry.first);
+  });
+  if (!start.gates.empty()) return false;
+  feed.start.reset();
+  return true;
+}
+
+}  // namespace boato

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+// How far the streams of a topic had come at this peer at an earlier moment. The peer reads that from the
+// arrival times in its cache, by its own monotonic clock, so no clocks of different hosts are compared.
+#pragma once
+
+#include "overlay/base/strong.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace boato {
+
+class PeerContext;
+class TopicState;
+
+struct PastPosition {
+  StreamTag stream;
+  Seq least;  // The events up to here existed at that moment.
+  Seq most;   // No later event had arrived here.
+};
+
+struct PastPositions {
+  bool is_intact_replica = false;
+  std::uint64_t number = 0;  // The total order had reached at least this sequence number.
+  std::vector<PastPosition> streams;
+};
+
+// The moment lies between `earliest` and `latest`.
+[[nodiscard]] PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Time earliest,
+                                         Time latest);
+
+}  // namespace boato

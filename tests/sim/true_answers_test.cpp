@@ -1,0 +1,324 @@
+// SPDX-License-Identifier: Apache-2.0
+// Scripted cases in which a peer is out of touch, and must not mistake that for a fact.
+#include "node/engine/api/key_value.hpp"
+#include "node/engine/api/name_calls.hpp"
+#include "node/engine/api/queue_opening.hpp"
+#include "tests/sim/engine_site.hpp"
+
+#include <gmock/gmock.h>
+
+namespace boato::sim {
+namespace {
+
+using std::chrono::minutes;
+using std::chrono::seconds;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class TrueAnswers : public testing::Test {
+ protected:
+  struct Heard {
+    std::vector<std::string> events, gaps, waits;
+    Subscription subscription;
+  };
+  static constexpr Duration within = seconds{20};
+  static inline const Contract on_disk{.durability = Durability::disk};
+  static inline const Contract ordered{.order = Order::total, .durability = Durability::disk};
+
+  explicit TrueAnswers(const CoreConfig& core = {}) : site{3, core} {}
+
+  Result<Topic> open(std::uint32_t peer, const std::string& name,
+                     const std::optional<Contract>& contract = {}) {
+    return site.await(peer, open_name_call(site.peer(peer), name, contract, within));
+  }
+  void publish(const Result<Topic>& topic, const std::string& text, int count = 1) {
+    ASSERT_TRUE(topic) << topic.error().detail;
+    for (int i = 0; i < count; ++i) {
+      const std::string key = std::to_string(i);
+      const auto receipt = site.receipt(TopicAccess::publish(*topic, bytes(text), {.key = key}));
+      ASSERT_TRUE(receipt) << receipt.error().detail;
+    }
+  }
+  Heard& subscribe(std::uint32_t peer, const std::string& pattern, const SubscribeOptions& options = {}) {
+    Heard& heard = heard_.emplace_back();
+    const auto handler = [&heard](const Item& item) {
+      if (const auto* event = std::get_if<Event>(&item)) heard.events.emplace_back(event->text());
+      if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
+      if (const auto* status = std::get_if<Status>(&item); status && status->kind == Status::Kind::lagging)
+        heard.waits.push_back(status->detail);
+    };
+    auto subscription = site.await(peer, subscribe_name_call(site.peer(peer), pattern, options, handler));
+    EXPECT_TRUE(subscription);
+    if (subscription) heard.subscription = std::move(*subscription);
+    return heard;
+  }
+  void restart_cut_off(std::uint32_t peer) {
+    site.crash(peer);
+    site.pass(seconds{5});
+    site.cut_off({peer});
+    site.lifecycle().start(peer);
+  }
+  void reconnect() {
+    site.cut_off({});
+    site.pass(minutes{2});
+  }
+  void pause_servers(bool paused) {
+    for (std::uint32_t server = 0; server < 3; ++server)
+      paused ? site.lifecycle().pause(server) : site.lifecycle().resume(server);
+  }
+
+ private:
+  std::deque<Heard> heard_;
+
+ protected:
+  EngineSite site;
+};
+
+enum class Subscriber : std::uint8_t { leaf, node, replica };
+enum class Commands : std::uint8_t { in_memory, on_disk, ordered, partitioned };
+
+// The subscriber, the topic, whether it uses a pattern, and how many hours its clock is off.
+class OfflineBoot : public TrueAnswers,
+                    public testing::WithParamInterface<std::tuple<Subscriber, Commands, bool, int>> {
+ protected:
+  OfflineBoot() {
+    const auto [subscriber, commands, is_pattern, hours] = GetParam();
+    const std::uint32_t device =
+        subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+    if (commands == Commands::partitioned)
+      EXPECT_TRUE(site.await(0, declare_partitions_call(site.peer(0), "site/commands", 2, on_disk, within)));
+    topic = open(0, "site/commands",
+                 commands == Commands::in_memory ? Contract{}
+                 : commands == Commands::ordered ? ordered
+                                                 : on_disk);
+    const std::string name = is_pattern ? "site/#" : "site/commands";
+    subscribe(1, name);
+    subscribe(device, name);
+    site.pass(seconds{10});
+    publish(topic, "old", 5);
+    site.pass(seconds{5});
+    site.crash(device);
+    publish(topic, "unseen", 2);
+    site.lifecycle().skew_clock(device, std::chrono::hours{hours}, 0);
+    restart_cut_off(device);
+    heard = &subscribe(device, name);
+    site.pass(seconds{15});
+  }
+
+  Result<Topic> topic{Errc::no_such};
+  Heard* heard = nullptr;
+};
+
+TEST_P(OfflineBoot, BringsNoOldCommandAndNoGap) {
+  reconnect();
+  publish(topic, "new");
+  site.pass(seconds{10});
+
+  EXPECT_THAT(heard->events, ElementsAre("new"));
+  // Only replicas can say that nothing was missed.
+  if (std::get<Commands>(GetParam()) != Commands::in_memory) EXPECT_THAT(heard->gaps, IsEmpty());
+}
+
+TEST_P(OfflineBoot, BringsTheCommandsSinceTheCallOrOneGap) {
+  publish(topic, "meanwhile");
+  reconnect();
+  publish(topic, "new");
+  site.pass(seconds{10});
+
+  if (heard->gaps.empty()) {
+    EXPECT_THAT(heard->events, ElementsAre("meanwhile", "new"));
+  } else {
+    EXPECT_THAT(heard->events, ElementsAre("new"));
+    EXPECT_THAT(heard->gaps, ElementsAre("late_start"));
+  }
+}
+
+INSTANTIATE_TEST_SUITE_P(Kinds, OfflineBoot,
+                         testing::Combine(testing::Values(Subscriber::leaf, Subscriber::node,
+                                                          Subscriber::replica),
+                                          testing::Values(Commands::in_memory, Commands::on_disk,
+                                                          Commands::ordered, Commands::partitioned),
+                                          testing::Bool(), testing::Values(0)));
+INSTANTIATE_TEST_SUITE_P(Clocks, OfflineBoot,
+                         testing::Combine(testing::Values(Subscriber::leaf),
+                                          testing::Values(Commands::in_memory, Commands::on_disk),
+                                          testing::Values(false), testing::Values(-24, 24)));
+
+TEST_F(TrueAnswers, ASecondSubscriptionGetsNothingThatTheFirstStillCatchesUpOn) {
+  const std::uint32_t device = site.add_device(false);
+  const auto topic = open(0, "t", on_disk);
+  const Heard& first = subscribe(device, "t");
+  site.pass(seconds{5});
+  site.cut_off({device});
+  publish(topic, "old", 2);
+  site.pass(seconds{30});
+  const Heard& second = subscribe(device, "t");
+  reconnect();
+  publish(topic, "new");
+  site.pass(seconds{5});
+
+  EXPECT_THAT(first.events, ElementsAre("old", "old", "new"));
+  EXPECT_THAT(second.events, ElementsAre("new"));
+  EXPECT_THAT(second.gaps, IsEmpty());
+}
+
+TEST_F(TrueAnswers, ASlowAnswerHidesNoPartitions) {
+  ASSERT_TRUE(site.await(0, declare_partitions_call(site.peer(0), "clicks", 4, ordered, within)));
+  const std::uint32_t device = site.add_device(true);
+  pause_servers(true);
+
+  const auto early = site.await(device, open_name_call(site.peer(device), "clicks", ordered, seconds{4}));
+  pause_servers(false);
+  site.pass(seconds{30});
+
+  ASSERT_FALSE(early);
+  EXPECT_EQ(early.error().code, Errc::timeout);
+  EXPECT_EQ(open(device, "clicks", ordered)->partitions(), 4U);
+  EXPECT_EQ(open(1, "clicks")->partitions(), 4U);
+}
+
+TEST_F(TrueAnswers, ATopicThatWasDeclaredOfflineHidesNoPartitions) {
+  const std::uint32_t device = site.add_device(true);
+  ASSERT_TRUE(site.await(0, declare_partitions_call(site.peer(0), "clicks", 4, ordered, within)));
+  restart_cut_off(device);
+  const auto blind = open(device, "clicks", Contract{.order = Order::causal});
+  ASSERT_TRUE(blind);
+  reconnect();
+
+  EXPECT_EQ(open(1, "clicks")->partitions(), 4U);
+  EXPECT_EQ(blind->partitions(), 4U);
+}
+
+TEST_F(TrueAnswers, OnlyAnAnswerMakesANameAbsent) {
+  const std::uint32_t leaf = site.add_device(true), node = site.add_device(false);
+  const auto errors = [&](std::uint32_t peer) {
+    PeerCommon& api = site.peer(peer);
+    return std::vector{
+        site.await(peer, find_name_call(api, "t", seconds{2})).error().code,
+        site.await(peer, open_keys_call(api, "map", false, seconds{2})).error().code,
+        site.await(peer, queue_by_name_call(api, "jobs", std::nullopt, seconds{2})).error().code,
+        site.await(peer, remove_name_call(api, "u")).error().code};
+  };
+
+  site.cut_off({leaf, node});
+  for (const std::uint32_t peer : {leaf, node})
+    EXPECT_THAT(errors(peer), testing::Each(testing::AnyOf(Errc::timeout, Errc::no_quorum))) << peer;
+  reconnect();
+  for (const std::uint32_t peer : {leaf, node})
+    EXPECT_THAT(errors(peer), testing::Each(Errc::no_such)) << peer;
+}
+
+TEST_F(TrueAnswers, OneFrozenNodeDoesNotHoldUpANewName) {
+  site.lifecycle().pause(2);
+  EXPECT_TRUE(site.await(0, open_name_call(site.peer(0), "t", std::nullopt, seconds{2})));
+}
+
+TEST_F(TrueAnswers, AnOfflineLeafKnowsAllPartitionsOfATopicThatItHasUsed) {
+  ASSERT_TRUE(site.await(0, declare_partitions_call(site.peer(0), "clicks", 4, on_disk, within)));
+  const std::uint32_t device = site.add_device(true);
+  publish(open(device, "clicks/2"), "online");
+  site.pass(seconds{5});
+  restart_cut_off(device);
+
+  const auto topic = open(device, "clicks");
+  ASSERT_TRUE(topic) << topic.error().detail;
+  EXPECT_EQ(topic->partitions(), 4U);
+  for (const char* key : {"a", "b", "c", "d", "e", "f"})
+    EXPECT_TRUE(site.receipt(
+        TopicAccess::publish(*topic, bytes("offline"), {.key = key, .receipt = ReceiptLevel::accepted})));
+}
+
+TEST_F(TrueAnswers, AnOfflineLeafDoesNotAcceptWhatItsOutboxLacks) {
+  const std::uint32_t device = site.add_device(true);
+  ASSERT_TRUE(open(0, "readings", on_disk));
+  restart_cut_off(device);
+  const Heard& local = subscribe(device, "readings");
+  const auto topic = open(device, "readings");
+  ASSERT_TRUE(topic) << topic.error().detail;
+
+  const auto sent = TopicAccess::publish(*topic, bytes("x"), {.receipt = ReceiptLevel::accepted});
+  site.pass(seconds{10});
+  EXPECT_FALSE(TopicAccess::receipt(*sent));
+  EXPECT_THAT(local.events, ElementsAre("x"));
+  reconnect();
+  EXPECT_EQ(TopicAccess::receipt(*sent)->reached, ReceiptLevel::stored);
+}
+
+TEST_F(TrueAnswers, ASentKeyIsNeverRefused) {
+  const auto map = site.await(0, open_keys_call(site.peer(0), "map", true, within));
+  ASSERT_TRUE(site.await(0, write_key_call(*map, bytes("1"), {.key = "k"}, std::nullopt, within)));
+  site.cut_off({0});
+
+  const auto written =
+      site.await(0, write_key_call(*map, bytes("2"), {.key = "k"}, std::nullopt, minutes{1}));
+
+  ASSERT_FALSE(written);
+  EXPECT_EQ(written.error().code, Errc::timeout);
+  EXPECT_THAT(written.error().detail, testing::HasSubstr("replicas of map are needed"));
+}
+
+TEST_F(TrueAnswers, AWriteWaitsThroughAMissingQuorum) {
+  const auto topic = open(0, "t", on_disk);
+  site.cut_off({0});
+  site.pass(seconds{30});
+  const auto sent = TopicAccess::publish(*topic, bytes("x"), {});
+  ASSERT_EQ(TopicAccess::receipt(*sent).error().code, Errc::no_quorum);
+
+  site.cut_off({});
+
+  EXPECT_TRUE(site.receipt(sent));
+}
+
+TEST_F(TrueAnswers, ALeafWithAFilterGetsWhatItsNewParentHasNeverHad) {
+  const std::uint32_t source = site.add_device(false), leaf = site.add_device(true);
+  const Heard& alarms = subscribe(leaf, "alarms", {.where = "$key = '0'"});
+  site.pass(seconds{5});
+  const auto topic = open(source, "alarms");
+  publish(topic, "before");
+  site.pass(seconds{5});
+  site.cut_off({leaf});
+  for (std::uint32_t server = 0; server < 3; ++server) {
+    site.crash(server);
+    site.lifecycle().start(server);
+    site.pass(seconds{10});
+  }
+  publish(topic, "missed", 3);
+  reconnect();
+
+  EXPECT_THAT(alarms.events, ElementsAre("before", "missed"));
+}
+
+class ShortCaches : public TrueAnswers {
+ protected:
+  static CoreConfig config() {
+    CoreConfig core;
+    core.cache.age_max = seconds{10};
+    return core;
+  }
+  ShortCaches() : TrueAnswers{config()} {}
+};
+
+TEST_F(ShortCaches, APublisherSuppliesTheCauseThatAVanishedOneHasLeft) {
+  const std::uint32_t office = site.add_device(false), laptop = site.add_device(false);
+  ASSERT_TRUE(open(0, "orders", Contract{.order = Order::causal, .durability = Durability::disk}));
+  const Heard& reader = subscribe(1, "orders");
+  const Heard& local = subscribe(office, "orders");
+  const auto at_laptop = open(laptop, "orders"), at_office = open(office, "orders");
+  site.pass(seconds{5});
+  publish(at_laptop, "hello");
+  site.pass(seconds{5});
+  site.cut_off({office, laptop});
+  ASSERT_TRUE(TopicAccess::publish(*at_laptop, bytes("draft"), {}));
+  ASSERT_TRUE(site.await([&] { return local.events.size() == 2; }));
+  site.lifecycle().crash(laptop, true);
+  site.pass(minutes{3});
+  reconnect();
+
+  publish(at_office, "order");
+  site.pass(seconds{30});
+
+  EXPECT_THAT(reader.events, ElementsAre("hello", "draft", "order"));
+}
+
+}  // namespace
+}  // namespace boato::sim
