@@ -169,5 +169,24 @@ TEST(FarBehind, StreamsThatNobodyHoldsKeepNoOtherFromBeingAskedFor) {
   EXPECT_LT(lab.sent[wire::Kind::have_not], 1000U);  // not one for each stream
 }
 
+TEST(Unacknowledged, EventsAreResentOncePerIntervalWhileMoreBecomeOverdue) {
+  Lab lab{2};
+  const TopicTag tag = lab.open(0, Use::subscribe);
+  lab.open(1, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  int copies_of_first = 0;
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    if (kind == wire::Kind::cast && wire::first_of(packet.body.bytes()) == Seq{1}) ++copies_of_first;
+    return kind == wire::Kind::cast || kind == wire::Kind::repair;
+  };
+
+  for (int i = 0; i < 120; ++i) {
+    lab.publish(0, tag, "x");
+    lab.pass(milliseconds{100});
+  }
+
+  EXPECT_EQ(copies_of_first, 3);  // at 0, 5 and 10 s
+}
+
 }  // namespace
 }  // namespace boato::lab

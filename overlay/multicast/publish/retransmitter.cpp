@@ -98,7 +98,8 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
     const SendLog::Entry& entry = log_.entries()[i];
     if (entry.holders > 0) continue;
     if (now - entry.published < retransmit_interval) {
-      deadline_ = std::min(deadline_, entry.published + retransmit_interval);
+      // An earlier deadline would send the overdue batches again for each one that joins them.
+      if (sent == 0) deadline_ = std::min(deadline_, entry.published + retransmit_interval);
       return;
     }
     const CachedBatch* cached = context_.cache.find(context_.slot, own, entry.events.first);
@@ -109,6 +110,7 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
     deadline_ = now + retransmit_interval;
     if (sent == retransmit_batches_max && has_no_router()) deadline_ = now + retransmit_interval / 10;
     if ((linked.empty() && !has_no_router()) || sent == retransmit_batches_max) return;
+    if (caster_.entry() && !caster_.has_room(false)) return;  // Its one link has no other limit.
     if (std::ranges::any_of(context_.links.all(),
                             [&](const LinkInfo& link) { return link.carries(context_.tag); }))
       return;
