@@ -26,8 +26,9 @@ STANDARD = "-std=c++20"  # also for a unit that is built as C++17, because it is
 CLANG_TIDY = "clang-tidy-22"  # versions before 21 also run every check on all system headers
 COMPILE_ERROR = "[clang-diagnostic-error]"
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
-# Each group is read as one unit, and so are all other files.
-GROUPS = ("node/gateway/", "node/", "tests/fuzz/", "tests/gateway/amqp/", "tests/gateway/kafka/",
+# Each group is read as one unit, and so are all other files. node/c/ is apart because bugprone-exception-escape
+# follows every call path from its noexcept functions, which takes many minutes if it sees the engine's bodies.
+GROUPS = ("node/c/", "node/gateway/", "node/", "tests/fuzz/", "tests/gateway/amqp/", "tests/gateway/kafka/",
           "tests/gateway/mqtt/", "tests/", "tools/")
 FINDING = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): )", re.M)
 
