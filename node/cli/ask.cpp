@@ -8,6 +8,17 @@
 #include <algorithm>
 
 namespace boato {
+namespace {
+
+// On a thin link, the answer about one name waits behind the download of all names. A request that may have
+// taken effect is not repeated.
+bool may_lack_names(const Json& request, const Error& error) {
+  if (text_in(request, "do") != "topic") return false;
+  const bool is_repeatable = !changes_topic(request) && !request.contains("file");
+  return error.code == Errc::no_such || (error.code == Errc::timeout && is_repeatable);
+}
+
+}  // namespace
 
 Asked ask_once(const Arguments& arguments, const Config& config, Report& report, const Json& request,
                Duration within, const std::function<bool(const Result<std::vector<Json>>&)>& enough,
@@ -19,9 +30,7 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
   if ((*client)->is_guest() && lists_names(request) && !arguments.queue.within) within = no_answer_limit;
   const auto until = std::chrono::steady_clock::now() + patience;
   auto items = (*client)->ask(request, within);
-  if ((*client)->is_guest() && !items && items.error().code == Errc::no_such &&
-      text_in(request, "do") == "topic") {
-    // Only the complete list shows that a name does not exist.
+  if ((*client)->is_guest() && !items && may_lack_names(request, items.error())) {
     items = (*client)->ask(Json{{"do", "topics"}}, no_answer_limit);
     if (items) items = (*client)->ask(request, within);
   }

@@ -123,7 +123,8 @@ Result<std::vector<ReplicaInfo>> poll_replicas(const Peer& peer, std::string_vie
 }
 
 Result<Contract> update_topic(Peer& peer, std::string_view topic, const ContractChange& change) {
-  if (const auto fetched = fetch_record(peer, topic); !fetched) return fetched.error();
+  if (const auto fetched = fetch_record(peer, topic, LookupFor::administration); !fetched)
+    return fetched.error();
   const PartitionLayout layout = find_partitions(peer, std::string{topic});
   for (std::uint32_t index = 1; index < layout.count; ++index)
     if (auto updated = update_topic(peer, layout.name_of(topic, index), change); !updated) return updated;
@@ -159,7 +160,8 @@ Result<Contract> update_topic(Peer& peer, std::string_view topic, const Contract
 }
 
 Result<RecoveryPlan> plan_recovery(Peer& peer, std::string_view topic, std::string_view from) {
-  if (const auto fetched = fetch_record(peer, topic); !fetched) return fetched.error();
+  if (const auto fetched = fetch_record(peer, topic, LookupFor::administration); !fetched)
+    return fetched.error();
   auto replicas = poll_replicas(peer, topic);
   if (!replicas) return replicas.error();
   const auto info = find_topic(peer, topic);

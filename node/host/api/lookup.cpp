@@ -38,11 +38,15 @@ PartitionLayout find_partitions(const Peer& peer, const std::string& name, Durat
   return layout ? *layout : PartitionLayout{};
 }
 
-Result<void> fetch_record(const Peer& peer, std::string_view name) {
+Result<void> fetch_record(const Peer& peer, std::string_view name, LookupFor purpose) {
+  const bool to_administer = purpose == LookupFor::administration;
   constexpr Duration within = std::chrono::seconds{8};
   PeerCommon& common = *PeerAccess::impl(peer).common;
   if (!is_topic_pattern(name) || (!common.is_leaf && is_known_name(peer, name))) return {};
   const auto layout = await_call(common, look_up_partitions(common, std::string{name}, within));
+  // A peer that the overlay has shut out is out of touch too, and that cause tells the user more.
+  if (const auto allowed = common.rights.check(Right::administer, name); !layout && to_administer && !allowed)
+    return allowed.error();
   if (!layout) return layout.error();
   if (layout->split) return {};
   const auto found = await_call(common, look_up_topic(common, std::string{name}, within));

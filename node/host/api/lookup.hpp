@@ -22,8 +22,9 @@ namespace boato {
 // The name of a node in the register, whether it is up or not. Empty for other peers.
 [[nodiscard]] std::string registered_name(const Peer& peer, const PeerId& id);
 
+enum class LookupFor : std::uint8_t { reading, administration };
 // Brings the record of a name or of its partitions here, so that the functions above can say that it is
 // absent. An error means that they cannot: timeout, no_quorum, closed.
-[[nodiscard]] Result<void> fetch_record(const Peer& peer, std::string_view name);
+[[nodiscard]] Result<void> fetch_record(const Peer& peer, std::string_view name, LookupFor purpose);
 
 }  // namespace boato

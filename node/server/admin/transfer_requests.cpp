@@ -55,7 +55,7 @@ Result<Json> transfer_passed_topic(Peer& peer, const Json& request, std::vector<
                                    const std::stop_token& stop) {
   if (const auto known = await_catalog(peer); !known) return known.error();
   const std::string name = text_in(request, "topic");
-  if (const auto fetched = fetch_record(peer, name); !fetched) return fetched.error();
+  if (const auto fetched = fetch_record(peer, name, LookupFor::reading); !fetched) return fetched.error();
   if (const auto part = find_topic(peer, name + "/0"); part && part->contract.note.starts_with("partitions="))
     return Error{Errc::not_allowed,
                  name + " has partitions: run this command for each, from " + part->name + " on"};

@@ -326,8 +326,11 @@ void Session::on_topic(Id id, const Json& request) {
   const std::string name = text_in(request, "topic");
   // The other requests open the topic, which has a lookup of its own.
   if (!flag_in(request, "create") && !flag_in(request, "find_partitions") &&
-      number_in(request, "wait_subs") == 0)
-    if (const auto fetched = fetch_record(hub_.peer(), name); !fetched) return refuse(id, fetched.error());
+      number_in(request, "wait_subs") == 0) {
+    const LookupFor purpose = changes_topic(request) ? LookupFor::administration : LookupFor::reading;
+    if (const auto fetched = fetch_record(hub_.peer(), name, purpose); !fetched)
+      return refuse(id, fetched.error());
+  }
   if (const auto changed = administer_topic(hub_, request)) {
     if (!*changed) return refuse(id, changed->error());
     return (*changed)->is_null() ? answer_done(id) : answer(id, **changed, true);
