@@ -610,7 +610,7 @@ std::map<StreamTag, Seq> PeerCore::delivery_starts(TopicTag tag) const {
   if (const TopicState* topic = parts().topics.find(tag))
     topic->streams.each([&](StreamIndex index, const Stream& stream) {
       const Seq start = topic->delivery.start_of(index);
-      if (start > Seq{} && stream.tag() != topic->multicast.own_tag()) starts.emplace(stream.tag(), start);
+      if (start > Seq{}) starts.emplace(stream.tag(), start);
     });
   return starts;
 }

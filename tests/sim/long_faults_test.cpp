@@ -92,6 +92,17 @@ TEST(ProgramWorld, APublisherThatIsCutOffBeyondTheRetentionGetsAnswers) {
   EXPECT_TRUE(report.good()) << to_text(report);
 }
 
+// A leaf subscribes and publishes during a partition. Its events are ordered before its subscription starts.
+TEST(ProgramWorld, ALateStartSkipsNoOwnEventInSilence) {
+  constexpr std::uint64_t seed = 107;
+  SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = 9};
+  options.devices = true;
+  const Report report = play_programs(with_programs(swarm_scenario(seed, options), seed), {.seed = seed});
+
+  EXPECT_EQ(std::ranges::count(report.violations, "missed", &Violation::rule), 0) << to_text(report);
+  EXPECT_GT(report.figures.get("deliveries"), 0);
+}
+
 TEST(ProgramWorld, ASeedReplaysExactly) {
   const Report first = play_program_world(2), second = play_program_world(2);
   EXPECT_EQ(first.trace_hash, second.trace_hash);

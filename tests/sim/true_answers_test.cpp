@@ -288,6 +288,29 @@ TEST_F(TrueAnswers, ALeafWithAFilterGetsWhatItsNewParentHasNeverHad) {
   EXPECT_THAT(alarms.events, ElementsAre("before", "missed"));
 }
 
+// The parameter says how many seconds the publisher's clock is behind.
+class SlowClock : public TrueAnswers, public testing::WithParamInterface<int> {};
+
+TEST_P(SlowClock, CostsALeafAtMostTheFirstEventAndSaysSo) {
+  const std::uint32_t meter = site.add_device(true), display = site.add_device(true);
+  site.lifecycle().skew_clock(meter, -seconds{GetParam()}, 0);
+  const auto topic = open(meter, "power", Contract{});
+  const Heard &at_leaf = subscribe(display, "power"), &at_node = subscribe(1, "power");
+  site.pass(seconds{5});
+  for (int i = 0; i < 5; ++i) {
+    publish(topic, "reading");
+    site.pass(seconds{2});
+  }
+  site.pass(seconds{10});
+
+  EXPECT_EQ(at_node.events.size(), 5U);
+  // A leaf cannot ask the publisher, and an age below the retention may be true.
+  const std::size_t doubted = GetParam() == 60 ? 1 : 0;
+  EXPECT_EQ(at_leaf.events.size(), 5U - doubted);
+  EXPECT_EQ(at_leaf.gaps.size(), doubted);
+}
+INSTANTIATE_TEST_SUITE_P(Seconds, SlowClock, testing::Values(60, 86'400));
+
 class ShortCaches : public TrueAnswers {
  protected:
   static CoreConfig config() {

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t gate_bytes_max = std::size_t{4} << 20, gate_item_bytes = 128;
 // A busy topic always has events in transit, and asking about them would cost every subscriber a round trip.
 constexpr Duration in_transit_for = std::chrono::milliseconds{250};
-constexpr Duration clock_lead_max = std::chrono::seconds{1};
+constexpr Duration clock_lead_max = std::chrono::seconds{1}, pace_shown_after = std::chrono::seconds{1};
 constexpr Duration gate_wait_told_after = std::chrono::seconds{2};
 // Repair finds an old stream within seconds. Fetching all of a long history takes longer.
 constexpr Duration gate_opens_after = std::chrono::minutes{1},
@@ -34,8 +34,8 @@ std::size_t held_cost(const StartGate::Held& held) {
 
 }  // namespace
 
-StartGate::StartGate(const Self& self, const TopicRecord& record, Time called_at, bool has_filter)
-    : self_{self}, called_at_{called_at}, repairs_look_live_{has_filter || self.is_leaf()} {
+StartGate::StartGate(const Self& self, const TopicRecord& record, Time called_at)
+    : self_{self}, called_at_{called_at} {
   reset(record);
 }
 
@@ -54,19 +54,32 @@ void StartGate::reset(const TopicRecord& record) {
 
 // A clock spares a question, or causes a gap, but never drops an event in silence. The time of the call is
 // derived from the monotonic clock, because a device sets its wall clock when it gets a network.
-std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, const Delivery& delivery,
+std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, const Held& events,
                                                       std::uint64_t time_us) {
+  const auto& delivery = std::get<Delivery>(events.item);
   const StreamKey stream = stream_of_batch(delivery);
   const bool is_live = delivery.hops > 0 || stream == StreamKey{self_.id, self_.incarnation};
   const Duration age{static_cast<Duration::rep>(clock.wall_us() - time_us)};
   const bool seems_old = age > clock.now() - called_at_ + (is_live ? in_transit_for : Duration{0});
   if ((is_live || !has_replicas_) && !seems_old && age >= -clock_lead_max) return StartEvidence::Bounds{};
   auto bounds = bounds_of(stream);
+  if (!bounds || has_replicas_ || bounds->is_first_hand || !seems_old) return bounds;
   // The linked members may have been cut off from the publisher too, so they cannot show that an event is
-  // new.
-  if (bounds && !has_replicas_ && !bounds->is_first_hand && seems_old && (!is_live || repairs_look_live_))
-    bounds->most = Seq{UINT64_MAX};
+  // new. Members also pass old events on as if they were live.
+  const Time arrived = std::min(events.held_at, clock.now());
+  if (is_live && has_slow_clock(stream, arrived, age - (clock.now() - arrived))) return bounds;
+  if (gap_told_at_ <= arrived - pace_shown_after) gap_told_at_ = never;
+  bounds->most = Seq{UINT64_MAX};
   return bounds;
+}
+
+// No cache keeps an event for much longer than the retention. Old events come in a burst, so their ages
+// differ, while the live events of a publisher whose clock is behind all seem equally old.
+bool StartGate::has_slow_clock(const StreamKey& stream, Time arrived, Duration age) {
+  if (age > retention_ + gate_opens_after) return true;
+  Pace& pace = paces_.try_emplace(stream, Pace{arrived, age}).first->second;
+  if (std::chrono::abs(age - pace.age) > pace_shown_after / 2) pace = {arrived, age};
+  return arrived - pace.since >= pace_shown_after;
 }
 
 bool StartGate::is_behind_held(const StreamKey& stream) const {
@@ -90,7 +103,7 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   const StreamKey stream = stream_of_batch(delivery);
   const bool must_wait = is_behind_held(stream);
   if (!must_wait && opened_.contains(stream)) return 0;
-  const auto bounds = must_wait ? std::nullopt : judge(clock, delivery, time_us);
+  const auto bounds = must_wait ? std::nullopt : judge(clock, events, time_us);
   if (!bounds) {
     hold(clock.now(), stream, events);
     return events.count;
@@ -128,6 +141,7 @@ std::optional<GapNotice> StartGate::admit(Time now, const GapNotice& gap, const 
 
 void StartGate::hold(Time now, const StreamKey& stream, Held item) {
   held_since_ = std::min(held_since_, now);
+  item.held_at = std::min(item.held_at, now);
   if (waiting_.insert(stream).second) ask_about(stream);
   held_bytes_ += held_cost(item);
   held_.push_back(std::move(item));
@@ -173,14 +187,16 @@ std::deque<StartGate::Held> StartGate::take_judgeable() {
 }
 
 // A start position of a stream that no witness knows stands for no event.
-bool StartGate::take_gap() {
+bool StartGate::take_gap(Time now) {
   if (evidence_ && evidence_->is_complete)
     for (const auto& [stream, upto] : std::exchange(skipped_, {})) {
       const auto known = evidence_->streams.find(stream);
       owes_gap_ =
           owes_gap_ || (known == evidence_->streams.end() ? has_overflowed_ : upto > known->second.least);
     }
-  return owes_gap_ && !std::exchange(has_told_gap_, true);
+  if (!std::exchange(owes_gap_, false) || gap_told_at_ != never) return false;
+  gap_told_at_ = now;
+  return true;
 }
 
 bool StartGate::take_long_wait(Time now) {

@@ -6,7 +6,7 @@
 // Any other waits here until there is evidence, and is then dropped or passed.
 //
 // Invariants: the gate passes the items of a stream in their order, and of all streams if the topic orders
-// them. It drops an event only if the event is proven older than the call, or if it requests the one gap.
+// them. It drops an event only if the event is proven older than the call, or if it requests a gap.
 #pragma once
 
 #include "node/engine/delivery/backlog.hpp"
@@ -34,9 +34,10 @@ class StartGate {
     std::variant<Delivery, GapNotice> item;
     FeedTopic from;
     std::uint32_t index = 0, count = 0;  // of a delivery: the part of its batch
+    Time held_at = never;
   };
 
-  StartGate(const Self& self, const TopicRecord& record, Time called_at, bool has_filter);
+  StartGate(const Self& self, const TopicRecord& record, Time called_at);
 
   // The topic has another contract, so the evidence must be gathered again.
   void reset(const TopicRecord& record);
@@ -52,8 +53,9 @@ class StartGate {
   void set_evidence(std::shared_ptr<StartEvidence> evidence);
   // The held items, if the evidence has grown. The caller passes them through admit() again.
   [[nodiscard]] std::deque<Held> take_judgeable();
-  // True once: events from the time between the call and the start may be missing.
-  [[nodiscard]] bool take_gap();
+  // True: events from the time between the call and the start may be missing. It is true again only if an
+  // event of unknown age is dropped later.
+  [[nodiscard]] bool take_gap(Time now);
   // True once: items have waited long enough to tell the application.
   [[nodiscard]] bool take_long_wait(Time now);
   [[nodiscard]] bool holds_items() const { return !held_.empty(); }
@@ -64,9 +66,16 @@ class StartGate {
   [[nodiscard]] bool is_open() const { return is_open_; }
 
  private:
+  // Since then, the events of a stream have seemed about so old when they arrived.
+  struct Pace {
+    Time since;
+    Duration age;
+  };
+
   // Null: the events must wait.
-  [[nodiscard]] std::optional<StartEvidence::Bounds> judge(const ClockPort& clock, const Delivery& delivery,
+  [[nodiscard]] std::optional<StartEvidence::Bounds> judge(const ClockPort& clock, const Held& events,
                                                            std::uint64_t time_us);
+  [[nodiscard]] bool has_slow_clock(const StreamKey& stream, Time arrived, Duration age);
   [[nodiscard]] bool is_behind_held(const StreamKey& stream) const;
   [[nodiscard]] StreamTag tag_of(const StreamKey& stream) const;
   [[nodiscard]] std::optional<StartEvidence::Bounds> bounds_of(const StreamKey& stream);
@@ -76,18 +85,18 @@ class StartGate {
 
   const Self& self_;
   const Time called_at_;
-  const bool repairs_look_live_;  // A filtering member or a leaf gets them with the hops of a live event.
   TopicId topic_;
   bool has_replicas_ = false, orders_streams_ = false, is_open_ = false;
   Duration retention_{0};  // of the caches, in a topic without replicas
   std::set<StreamKey> opened_, waiting_, asked_about_;
+  std::map<StreamKey, Pace> paces_;
   std::deque<Held> held_;
   std::size_t held_bytes_ = 0;
-  Time held_since_ = never, calm_since_ = never;
+  Time held_since_ = never, calm_since_ = never, gap_told_at_ = never;
   std::map<StreamTag, Seq> skipped_;  // The subscription gets none of these events, whatever their age.
   std::shared_ptr<StartEvidence> evidence_;
   std::uint64_t judged_revision_ = 0;
-  bool owes_gap_ = false, has_told_gap_ = false, has_told_wait_ = false, has_overflowed_ = false;
+  bool owes_gap_ = false, has_told_wait_ = false, has_overflowed_ = false;
 };
 
 // The start of a subscription from now. A feed has one until all of its gates are open.

@@ -108,8 +108,7 @@ StartGate* Dispatcher::gate_of(Feed& feed, TopicTag tag) const {
   if (gate == start.gates.end()) {
     const TopicRecord* record = start.gates_others ? core_.directory().find(tag) : nullptr;
     if (!record || (!record->replicas.empty() && !start.gates_replicated)) return nullptr;
-    gate = start.gates.try_emplace(tag, core_.self(), *record, start.called_at, feed.predicate() != nullptr)
-               .first;
+    gate = start.gates.try_emplace(tag, core_.self(), *record, start.called_at).first;
   }
   return gate->second.is_open() ? nullptr : &gate->second;
 }
@@ -126,7 +125,7 @@ void Dispatcher::deliver_live(const Route& route, Feed& feed, const StartGate::H
 }
 
 void Dispatcher::follow_gate(const Route& route, Feed& feed, StartGate& gate) {
-  if (gate.take_gap())
+  if (gate.take_gap(common_.clock->now()))
     tell_unknown_gap(feed, *route.name, feed.start->called_on(), to_string(LossCause::late_start));
   if (gate.needs_evidence() && gated_.insert(&feed).second && !gate.has_evidence()) common_.waker->wake();
 }

@@ -7,9 +7,9 @@
 //   filter     It gets only events that its filter takes.
 //   start      It gets no event below the number at which it has asked to start.
 //   early      A subscription from now gets no event that was acknowledged before it was called.
-//   idle       A gap with a period in a disk topic has an event that the subscription has missed.
 //   missed     It gets every acknowledged event that it is owed, or a gap for it.
 //   loss       No acknowledged event of a disk topic becomes a gap, because these worlds lose no disk.
+// It also counts, by cause, the gaps with a period in a disk topic in which nothing was missed.
 #pragma once
 
 #include <boato/event.hpp>
