@@ -191,7 +191,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {1806, "queue", "two messages of one key are leased together", "queues", 1},
       {1807, "queue", "a new keeper repeats the client's leases", "queues", 1},
       {1901, "register", "any storage node counts as a majority", "names", 6},
-      {1902, "register", "a removal does not need the topic's replicas", "names", 6},
+      {1902, "register", "a removal does not need the topic's replicas", "names", 18},
       {2001, "identity", "two boots from one image share an incarnation", "identity", 10},
       {2002, "identity", "a remembered declaration beats a restored one", "identity", 9},
       {2003, "identity", "another node at its address ends a node", "identity", 6},
@@ -202,7 +202,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {2101, "engine", "the last event of a range gets no receipt", "programs", 1},
       {2102, "engine", "a history starts one number late", "programs", 1},
       {2103, "engine", "a pause repeats the event that has caused it", "programs", 1},
-      {2104, "engine", "one replica's answer is enough for a key", "programs", 1},
+      {2104, "engine", "one replica's answer is enough for a key", "programs", 14},
       {2105, "engine", "a publisher forgets the last partition", "programs", 1},
       {2106, "engine", "a subscription from now takes older events", "programs", 1},
   };
