@@ -247,6 +247,14 @@ class Cluster:
     def members(self):
         return [node for node in self.nodes.values() if node.member]
 
+    def is_adrift(self, since):
+        """True if the first node may have been an overlay of its own since then.
+
+        Without a data folder and an address to join, it knows nothing after a restart until the others reach it.
+        """
+        first = self.nodes["a"]
+        return not first.machine.folder and len(first.runs) > 1 and (not first.met or first.runs[-2].ended > since)
+
     def undisturbed(self, since):
         """True if no node has stopped, paused or been cut off since that time."""
         return not self.record.is_cut(since, self.now()) and not any(

@@ -11,7 +11,7 @@ import signal
 import threading
 
 from cluster import Child
-from plan import GROUP_TOPIC, TOPICS
+from plan import GROUP_TOPIC, MAPS, TOPICS
 
 CHECKS_MAX = 3  # another creation can begin during each check
 
@@ -57,6 +57,8 @@ class Hosts:
         for name, creation in record.undecided(self.cluster.now()).items():
             if name in TOPICS:
                 self.walk.create(at, name, creation.mark, creation.contract, creation.centralised, then=None)
+            elif name in MAPS:
+                self.walk.keys.create(at, name)
             else:
                 self.walk.queues.create(at, name)
         if record.is_group_undecided(GROUP_TOPIC, self.cluster.now()):

@@ -25,6 +25,7 @@ PASSING_QUEUE = "passing"  # the only queue that the walk removes
 LASTING_QUEUE, DISK_QUEUE = "in-memory", "on-disk"
 QUEUES = {LASTING_QUEUE: "memory", DISK_QUEUE: "disk", PASSING_QUEUE: "memory"}
 GROUP_TOPIC = "grouped"
+MAPS, KEYS = ("first-map", "second-map"), ("k1", "k2")
 CLOCKS = (-3600, -90, 90, 3600)
 NODES_MAX = 6
 
@@ -54,6 +55,7 @@ class Plan:
             rng.choices(list(weights), list(weights.values()))[0]()
             self.now += rng.expovariate(1 / 0.055)
         self.partitions(seconds)
+        self.keys(seconds)
         self.actions.sort(key=lambda action: action.at)
 
     def partitions(self, seconds):
@@ -67,6 +69,30 @@ class Plan:
             if self.now < seconds:
                 self.add("partition", side=side, seconds=lasts, resets=rng.random() < 0.5)
             self.now += lasts
+
+    def moments(self, since, until, rate):
+        """Moves the plan's time through a period, in random steps."""
+        self.now = since
+        while self.now < until:
+            yield
+            self.now += self.rng.expovariate(rate)
+
+    def running(self):
+        """The nodes that the actions before the plan's time leave running."""
+        verbs = {action.args["node"]: action.verb for action in sorted(self.actions, key=lambda action: action.at)
+                 if action.at <= self.now and action.verb in ("start", "term", "kill", "shrink", "leave", "retire")}
+        return [name for name in self.machines if verbs.get(name) == "start"]
+
+    def keys(self, seconds):
+        """The first put creates a map. For the second map, that happens during the faults."""
+        rng = self.rng
+        second_from = rng.uniform(0, seconds * 0.7)
+        for _ in self.moments(0.3, seconds, rate=5):
+            topic, key = rng.choice(MAPS if self.now > second_from else MAPS[:1]), rng.choice(KEYS)
+            for _ in range(rng.choice((1, 1, 2))):
+                steps = rng.choices(("get", "put", "swap", "claim", "rm", "rm_seen"), (8, 4, 4, 1, 1, 1), k=2)
+                self.add("keys.use", topic=topic, key=key, steps=steps, node=rng.choice(self.running()),
+                         guest=rng.random() < 0.2)
 
     def add(self, verb, **args):
         self.actions.append(Action(self.now, verb, args))

@@ -139,6 +139,22 @@ class QueueEnding:
 
 
 @dataclass
+class KeyCall:
+    """One run of kv put, kv get or kv rm. No two puts have the same value."""
+    topic: str
+    key: str
+    verb: str
+    place: str  # the name of the run that was asked
+    began: float
+    ended: float = NEVER
+    value: str = ""  # of a put
+    expect: int = None  # the value of --expect
+    code: int = None  # None: the command did not end
+    line: dict = field(default_factory=dict)  # its result or its error
+    adrift: bool = False  # see Cluster.is_adrift
+
+
+@dataclass
 class Record:
     nodes: list = field(default_factory=list)
     changes: list = field(default_factory=list)
@@ -155,19 +171,25 @@ class Record:
     puts: list = field(default_factory=list)
     takes: list = field(default_factory=list)
     queue_endings: dict = field(default_factory=dict)
+    key_changes: list = field(default_factory=list)  # the commands that may have created a map
+    key_calls: list = field(default_factory=list)
+    key_troubles: list = field(default_factory=list)  # (map, text) of what does not work after the faults
 
     def is_cut(self, since, until=None):
         """True if the network was partitioned at that time, or at some time in between."""
         return any(began <= (until or since) and since < ended for began, ended in self.cuts)
 
+    def all_changes(self):
+        return self.changes + self.queue_changes + self.key_changes
+
     def created(self, topic):
-        """When the first creation of a queue, or of the group's topic, returned with success."""
-        return min((change.ended for change in self.queue_changes if change.topic == topic and change.answer == "done"),
+        """When the first creation of a name returned with success."""
+        return min((change.ended for change in self.all_changes() if change.topic == topic and change.answer == "done"),
                    default=NEVER)
 
     def undecided(self, at):
         """The creations on disk that had no known outcome at that time. Each name has only its newest one."""
-        changes = self.changes + self.queue_changes
+        changes = self.all_changes()
         creations = [change for change in changes if change.contract]
         removals = [change for change in changes if not change.contract and change.answer != "refused"]
         answered = [creation for creation in creations if creation.answer != "unknown" and creation.ended < at]

@@ -3,8 +3,8 @@
 """The operator's walk: ordinary actions on real nodes, with no pauses to let things settle.
 
 A seed fixes the actions and their times. The interleaving of the processes differs between runs.
-After the actions, all nodes run again and each topic and queue is used once more.
-checker.py and queue_checker.py then judge the record.
+After the actions, all nodes run again and each topic, queue and map is used once more.
+checker.py and the files *_checker.py then judge the record.
 BOATO_BIN names the folder with the programs. The exit code is 0 if all seeds pass.
 """
 import argparse
@@ -29,7 +29,9 @@ from cluster import Child, Cluster, retention
 from figures import Figures, Prober
 from harness import BIN, PATIENCE, clean_up_on_signals
 from hosts import Hosts
-from plan import DISK_QUEUE, GROUP_TOPIC, QUEUES, TOPICS, Plan
+from key_actions import KeyActions
+from key_checker import check_keys
+from plan import DISK_QUEUE, GROUP_TOPIC, MAPS, QUEUES, TOPICS, Plan
 from queue_actions import QueueActions
 from queue_checker import check_queues
 from record import NEVER, Change, Ending, Event, Reader, Run
@@ -48,6 +50,7 @@ class Walk:
         self.partitioning = threading.Lock()
         self.topic_locks = {topic: threading.Lock() for topic in (*TOPICS, *QUEUES, GROUP_TOPIC)}
         self.queues, self.hosts, self.prober = QueueActions(self), Hosts(self), Prober(self.cluster)
+        self.keys = KeyActions(self)
 
     def guarded(self, function, *args, **named):
         try:
@@ -328,6 +331,8 @@ class Walk:
             self.background(self.examine, topic, nodes)
         for queue in (*QUEUES, GROUP_TOPIC):
             self.background(self.queues.examine, queue, nodes)
+        for topic in MAPS:
+            self.background(self.keys.examine, topic, nodes)
         self.join()
         self.prober.stop()
         if any(node.run.folder for node in nodes):  # the other queues may have forwarded messages since
@@ -338,7 +343,7 @@ class Walk:
                 name = GROUP_TOPIC if name.startswith("group") else name
                 if getattr({**self.record.endings, **self.record.queue_endings}.get(name), "trouble", ""):
                     self.log(f"state at {node.run.name}: {json.dumps(item)}")
-        return self.judge(nodes) + check_queues(self.record)
+        return self.judge(nodes) + check_queues(self.record) + check_keys(self.record)
 
     def transcript(self):
         lines = list(self.cluster.lines)
@@ -386,7 +391,7 @@ def walk(seed, options, site):
     answers, figures = Counter(event.answer for event in one.record.events), Figures.of(one.record)
     print(f"seed {seed}: {'FAILED' if failed else 'passed'} in {seconds:.0f} s; {len(one.record.nodes)} starts, "
           f"{answers['receipt']} receipts, {answers['refused']} refused, {answers['unknown']} unknown; "
-          f"{figures.owed} of {figures.on_disk} owed")
+          f"{figures.owed} of {figures.on_disk} owed; {len(one.record.key_calls)} calls for keys")
     if failed:
         print(f"replay: BOATO_BIN={BIN} {os.path.abspath(__file__)} --seed {seed} --seconds {options.seconds:g}")
     sys.stdout.flush()
