@@ -23,6 +23,8 @@ if(BOATO_BUILD_TESTS)
   boato_script_test(accounted house walk/checker_test.py)
   boato_script_test(queues house walk/queue_checker_test.py)
   boato_script_test(keys house walk/key_checker_test.py)
+  boato_script_test(outboxes house walk/leaf_checker_test.py)
+  boato_script_test(starts house walk/start_checker_test.py)
   boato_test(link SHORT
     link/blake2b_test.cpp
     link/crypto_test.cpp

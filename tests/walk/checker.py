@@ -24,6 +24,7 @@ from record import IMPLICIT, NEVER, Contract, Ending
 Fault = namedtuple("Fault", "rule topic text")
 QUORUM_LEVELS = ("stored", "ordered", "all")
 DRAIN_SECONDS = 8
+UNNAMED_STREAM = ("a" * 52, 0)  # a gap may name no publisher
 
 
 def is_drain_disturbed(record, run):
@@ -97,7 +98,7 @@ class Topic:
         self.ending = record.endings.get(name, Ending(trouble="it was not examined"))
         self.contract = self.contracts.get(self.ending.mark, Contract())
         self.readers = [(reader, self.items_of(reader)) for reader in record.readers
-                        if reader.pattern == name or reader.pattern.endswith("#")]
+                        if reader.pattern == name or reader.wildcard]
 
     def items_of(self, reader):
         return [(at, item) for at, item in list(reader.items) if item.get("topic") in (self.name, reader.pattern)]
@@ -336,7 +337,7 @@ class Topic:
                 yield "order", f"{describe(reader)} got {key} in the order {seen}"
             if key != "numbers" and (not finished or "numbers" in gaps):
                 continue
-            excused = gaps[key] + (gaps[("a" * 52, 0)] if key != "numbers" else [])  # a gap may name no publisher
+            excused = gaps[key] + (gaps[UNNAMED_STREAM] if key != "numbers" else [])
             missing = [at for at in range(min(seen), max(seen)) if at not in seen and not self.is_void(key, at)
                        and not any(first <= at <= last for first, last in excused)]
             if missing:
@@ -390,6 +391,17 @@ class Topic:
                     and self.is_safe(event, mark) and self.is_readable(event, mark)]
             yield from missing("the durable subscription", owed, [item for _, items in durable for item in items])
 
+    def ready_since(self, reader, items):
+        """When the subscription became ready for the topic's last life."""
+        ready = [at for at, item in items if is_state(item, "ready") and item["topic"] == reader.pattern]
+        refused = [at for at, item in items if is_state(item, "topic_refused")]
+        again = [at for at, item in items if is_state(item, "ready") and at >= max(refused, default=0)]
+        if not ready or not (again or reader.wildcard):
+            return NEVER
+        if refused and (self.removals or not self.is_continuous(self.ending.mark)):
+            return max(ready[0], min(again, default=max(refused)))
+        return ready[0]
+
     def subscriptions(self):
         mark = self.ending.mark
         if mark not in self.contracts:
@@ -398,17 +410,11 @@ class Topic:
         for reader, items in self.readers:
             if reader.kind != "live" or reader.ended < NEVER:
                 continue
-            wildcard = reader.pattern != self.name
-            ready = [at for at, item in items if is_state(item, "ready") and item["topic"] == reader.pattern]
-            refused = [at for at, item in items if is_state(item, "topic_refused")]
-            again = [at for at, item in items if is_state(item, "ready") and at >= max(refused, default=0)]
-            if not ready or not (again or wildcard):
+            since = self.ready_since(reader, items)
+            if since == NEVER:
                 yield "unusable", f"{describe(reader)} is not ready"
                 continue
-            since = ready[0]
-            if refused and (self.removals or not self.is_continuous(mark)):
-                since = max(since, min(again, default=max(refused)))
-            if wildcard and skewed and not reader.view.met:  # an isolated peer has only clocks to judge a topic's age
+            if reader.wildcard and skewed and not reader.view.met:  # only clocks tell an isolated peer a topic's age
                 since = max(since, min((at for at, item in items if item["t"] == "event"), default=NEVER))
             # Only an event that no running peer must hold may end in a gap.
             told = max((at for at, item in items if is_open_gap(item)), default=0)

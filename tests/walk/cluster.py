@@ -14,6 +14,7 @@ from record import IMPLICIT, NEVER, Change, Record, Run, View
 
 RETENTION_MINUTES = 1200  # far longer than any clock error; a declaration adds its mark
 CONFIGURED_MARK = 1
+SPAWNS_AT_ONCE = 8  # on a busy machine, a single line of starts falls seconds behind the plan
 
 
 def retention(mark):
@@ -91,18 +92,29 @@ class Member:
         if self.running():
             return
         cluster, machine = self.cluster, self.machine
-        args = ["node", "--listen", self.address]
+        args = ["node", *self.role()]
         args += [word for name in machine.join for word in ("--join", cluster.nodes[name].address)]
         args += ["--data-dir", machine.name] if machine.folder else []
         args += ["--config", "declaring.toml"] if machine.declares else []
-        run = Run(f"{machine.name}{len(self.runs) + 1}", clock=clock, folder=machine.folder)
+        run = Run(f"{machine.name}{len(self.runs) + 1}", clock=clock, folder=machine.folder,
+                  blank=bool(self.runs) and not machine.folder and not machine.join)
         self.member, self.met = True, False
         change = self.declaration(run)
         child = self.child = Child(cluster, run.name, args, node=run.name, clock=clock, enter=self.enter)
         self.runs.append(run)
-        cluster.record.nodes.append(run)
+        self.register(run)
         cluster.log(f"start {run.name} {machine} clock={clock}")
         threading.Thread(target=self.watch, args=(run, child, change), daemon=True).start()
+        cluster.on_start(self, run)
+
+    def role(self):
+        return ["--listen", self.address]
+
+    def register(self, run):
+        self.cluster.record.nodes.append(run)
+
+    def note(self, fault):
+        self.cluster.note(fault)
 
     def declaration(self, run):
         """Records the declaration in the node's configuration."""
@@ -127,7 +139,7 @@ class Member:
                     earlier.peer, earlier.back = run.peer, cluster.now()
             self.ready = run is self.run and run.ended == NEVER
             cluster.log(f"ready {run.name} {run.peer[:6]}")
-            cluster.note(self.last_fault)
+            self.note(self.last_fault)
         if change:
             change.ended = cluster.now()
             change.view.whole &= bool(line) and cluster.undisturbed(change.began)
@@ -154,7 +166,7 @@ class Member:
         run, self.ready = self.run, False
         run.signalled, run.ended = True, self.cluster.now()
         self.last_fault = kind or number.name[3:].lower()
-        self.cluster.note(self.last_fault)
+        self.note(self.last_fault)
         self.cluster.log(f"{number.name} {run.name}")
         if number == signal.SIGTERM and not run.peer:
             number = signal.SIGKILL  # the process may have no signal handler yet
@@ -224,13 +236,41 @@ class Member:
         return View(mark_in(topic), tuple(topic["replicas"]) if topic else (), whole, self.met and run is self.run)
 
 
+class Leaf(Member):
+    """A device with a data folder and an outbox. It is no member of the cluster, and its faults excuse no node."""
+
+    def role(self):
+        """By default, an idle leaf needs two minutes to notice a link that a partition has ended."""
+        return ["--leaf", "--set", "node.keep_alive=5s"]
+
+    def register(self, run):
+        run.leaf = self.machine.name
+        self.cluster.record.leaves.append(run)
+
+    def note(self, fault):
+        pass
+
+    def view(self, run, name):
+        """A leaf asks only its parent. The view is whole if every node is up and has been linked to all others."""
+        topics = (self.ask(run, {"do": "topics"}) or [None])[0]
+        if topics is None or any(item["t"] == "error" for item in topics):
+            return View()
+        topic = next((item for item in topics if item["topic"] == name), None)
+        whole = all(node.ready and node.met and not node.paused for node in self.cluster.members())
+        whole = whole and not self.cluster.record.is_cut(self.cluster.now())
+        return View(mark_in(topic), tuple(topic["replicas"]) if topic else (), whole)
+
+
 class Cluster:
-    def __init__(self, plan, patience, site):
+    def __init__(self, plan, patience, site, on_start):
+        self.on_start = on_start
         self.plan, self.patience, self.lab, self.record = plan, patience, Lab(), Record()
-        self.site = site(self.lab, plan.machines)
+        self.site = site(self.lab, [*plan.machines, *plan.leaves])
         self.lines, self.gone, self.closed = [], set(), False
-        self.spawning, self.healing, self.origin = threading.Lock(), threading.Event(), time.monotonic()
+        self.spawning = threading.Semaphore(SPAWNS_AT_ONCE)
+        self.healing, self.origin = threading.Event(), time.monotonic()
         self.nodes = {name: Member(self, machine) for name, machine in plan.machines.items()}
+        self.leaves = {name: Leaf(self, machine) for name, machine in plan.leaves.items()}
         with open(self.lab.path("declaring.toml"), "w") as file:
             file.write(f'[topics."{CONFIGURED}"]\nretain_for = "{retention(CONFIGURED_MARK)}"\n')
             file.writelines(f'{field} = "{value}"\n' for field, value in vars(plan.configured).items())
@@ -253,7 +293,7 @@ class Cluster:
         Without a data folder and an address to join, it knows nothing after a restart until the others reach it.
         """
         first = self.nodes["a"]
-        return not first.machine.folder and len(first.runs) > 1 and (not first.met or first.runs[-2].ended > since)
+        return bool(first.runs) and first.run.blank and (not first.met or first.runs[-2].ended > since)
 
     def undisturbed(self, since):
         """True if no node has stopped, paused or been cut off since that time."""
@@ -274,9 +314,11 @@ class Cluster:
         self.record.cuts[-1] = (began, self.now() + (0 if resets else self.now() - began))
 
     def close(self):
-        with self.spawning:
-            self.closed = True
-        for node in self.nodes.values():
+        self.closed = True
+        for _ in range(SPAWNS_AT_ONCE):  # waits for the processes that are being started
+            self.spawning.acquire()
+        self.spawning.release(SPAWNS_AT_ONCE)
+        for node in (*self.nodes.values(), *self.leaves.values()):
             if node.runs:
                 node.run.signalled = True
         self.lab.close()

@@ -4,6 +4,8 @@ import threading
 from dataclasses import dataclass, field
 
 from checker import Topic
+from leaf_checker import Outboxes
+from plan import LEAF_TOPICS
 from queue_checker import queues_in
 
 PROBED = "probe"
@@ -44,6 +46,8 @@ class Figures:
     on_disk: int = 0  # the events and messages with a receipt from a disk
     owed: int = 0  # those of them whose loss would fail the walk
     pauses: dict = field(default_factory=dict)  # by kind of fault: the longest time without a receipt
+    from_outboxes: int = 0  # the events whose loss from an outbox would fail the walk
+    early: int = 0  # the subscriptions that started with their node and became ready
 
     @staticmethod
     def of(record):
@@ -51,6 +55,8 @@ class Figures:
         counts = [Topic(record, name).on_disk() for name in record.endings]
         counts += [queue.on_disk() for queue in queues_in(record)]
         figures = Figures(sum(count for count, _ in counts), sum(owed for _, owed in counts))
+        figures.from_outboxes = sum(len(Outboxes(record, name).owed()) for name in LEAF_TOPICS)
+        figures.early = sum(reader.kind == "early" and bool(reader.items) for reader in record.readers)
         receipts = sorted(acknowledged for _, acknowledged in record.probes)
         for before, after in zip(receipts, receipts[1:]):
             at, kind = max((incident for incident in record.incidents if incident[0] < after), default=(0, "start"))
@@ -60,7 +66,8 @@ class Figures:
     def __add__(self, other):
         pauses = {kind: max(self.pauses.get(kind, 0), other.pauses.get(kind, 0))
                   for kind in {**self.pauses, **other.pauses}}
-        return Figures(self.on_disk + other.on_disk, self.owed + other.owed, pauses)
+        return Figures(self.on_disk + other.on_disk, self.owed + other.owed, pauses,
+                       self.from_outboxes + other.from_outboxes, self.early + other.early)
 
     def __str__(self):
         pauses = ", ".join(f"{kind} {seconds:.1f} s" for kind, seconds in sorted(self.pauses.items()))

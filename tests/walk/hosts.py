@@ -11,7 +11,7 @@ import signal
 import threading
 
 from cluster import Child
-from plan import GROUP_TOPIC, MAPS, TOPICS
+from plan import ALL_TOPICS, GROUP_TOPIC, MAPS
 
 CHECKS_MAX = 3  # another creation can begin during each check
 
@@ -55,7 +55,7 @@ class Hosts:
     def repeat_creations(self, at):
         record = self.cluster.record
         for name, creation in record.undecided(self.cluster.now()).items():
-            if name in TOPICS:
+            if name in ALL_TOPICS:
                 self.walk.create(at, name, creation.mark, creation.contract, creation.centralised, then=None)
             elif name in MAPS:
                 self.walk.keys.create(at, name)

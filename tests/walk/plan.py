@@ -7,6 +7,9 @@ from record import Contract
 
 Action = namedtuple("Action", "at verb args")
 Machine = namedtuple("Machine", "name folder declares join")
+# A fault lasts for `seconds`. The leaf publishes, and `stop` ends it: after the receipts, or at `stop_after`.
+# It stays down for `down` seconds, starts with `clock`, and publishes again.
+Episode = namedtuple("Episode", "fault seconds topic count stop stop_after down clock")
 
 CONTRACTS = [
     Contract(), Contract(order="none"), Contract(order="causal"),
@@ -20,18 +23,22 @@ CONFIGURED = "w/conf"  # some configurations declare this topic, so the walk nev
 NEVER_DECLARED = "w/free"
 MANAGED = ("w/t1", "w/t2", "w/t3")
 TOPICS = (CONFIGURED, NEVER_DECLARED) + MANAGED
-PATTERN = "w/#"
+LEAF_TOPICS = ("w/box1", "w/box2")  # disk topics that the walk creates once, and never removes
+ALL_TOPICS = TOPICS + LEAF_TOPICS
+PATTERN, LEVEL_PATTERN = "w/#", "w/+"
 PASSING_QUEUE = "passing"  # the only queue that the walk removes
 LASTING_QUEUE, DISK_QUEUE = "in-memory", "on-disk"
 QUEUES = {LASTING_QUEUE: "memory", DISK_QUEUE: "disk", PASSING_QUEUE: "memory"}
 GROUP_TOPIC = "grouped"
 MAPS, KEYS = ("first-map", "second-map"), ("k1", "k2")
+LEAF_FAULTS = ("", "", "", "cut", "cut", "reset", "pause_parent", "kill_parent")
 CLOCKS = (-3600, -90, 90, 3600)
 NODES_MAX = 6
 
 
 class Plan:
     def __init__(self, seed, seconds):
+        self.seed, self.seconds = seed, seconds
         self.rng = rng = random.Random(seed)
         self.configured = rng.choice(CONTRACTS)
         self.folder_share, self.declaring_share = rng.choice((1, 1, 0.6)), rng.choice((0, 0.5, 1))
@@ -56,6 +63,12 @@ class Plan:
             self.now += rng.expovariate(1 / 0.055)
         self.partitions(seconds)
         self.keys(seconds)
+        self.leaves = {name: Machine(name, True, False, tuple(sorted({"a", rng.choice(first)})))
+                       for name in ("leaf-x", "leaf-y")[:rng.choice((1, 2))]}
+        self.leaf_topics(seconds)
+        for name in self.leaves:
+            self.leaf_life(name, seconds)
+        self.restarts_in_partitions()
         self.actions.sort(key=lambda action: action.at)
 
     def partitions(self, seconds):
@@ -87,12 +100,44 @@ class Plan:
         """The first put creates a map. For the second map, that happens during the faults."""
         rng = self.rng
         second_from = rng.uniform(0, seconds * 0.7)
-        for _ in self.moments(0.3, seconds, rate=5):
+        for _ in self.moments(0.3, seconds, rate=4):
             topic, key = rng.choice(MAPS if self.now > second_from else MAPS[:1]), rng.choice(KEYS)
             for _ in range(rng.choice((1, 1, 2))):
                 steps = rng.choices(("get", "put", "swap", "claim", "rm", "rm_seen"), (8, 4, 4, 1, 1, 1), k=2)
                 self.add("keys.use", topic=topic, key=key, steps=steps, node=rng.choice(self.running()),
                          guest=rng.random() < 0.2)
+
+    def leaf_topics(self, seconds):
+        """Nodes publish there too, so that a subscription that starts finds stored events."""
+        rng, self.now = self.rng, 0.5
+        for topic in LEAF_TOPICS:
+            self.add("leaves.create", topic=topic, contract=rng.choice([one for one in CONTRACTS if one.disk]))
+        for _ in self.moments(1, seconds, rate=1):
+            self.add("publish", topic=rng.choice(LEAF_TOPICS), node=rng.choice(self.running()))
+
+    def leaf_life(self, name, seconds):
+        """A leaf takes its episodes one after the other, so there are more than it has time for."""
+        rng, self.now = self.rng, self.rng.uniform(0, 0.7)
+        episodes = [Episode(rng.choice(LEAF_FAULTS), rng.choice((0.5, 1, 3)),
+                            rng.choice(LEAF_TOPICS), rng.choice((1, 3, 8)), rng.choice(("", "kill", "kill", "term")),
+                            rng.choice((None, None, 0.03, 0.1)), rng.choice((0, 0, 1.2)), self.clock())
+                    for _ in range(int(seconds * 4))]
+        self.add("leaves.live", leaf=name, clock=self.clock(), episodes=episodes)
+
+    def restarts_in_partitions(self):
+        """A node that starts while it is cut off gives its first subscriptions nobody to ask."""
+        for partition in [action for action in self.actions if action.verb == "partition"]:
+            self.now = partition.at + 0.1
+            names = [name for name in self.running() if name in partition.args["side"]]
+            if names and self.rng.random() < 0.5:
+                self.add("kill", node=names[0])
+                self.add("start", node=names[0], clock=self.clock())
+
+    def first_patterns(self, run):
+        """The subscriptions that start with a run. The run's name fixes them, because not every start is planned."""
+        rng = random.Random(f"{self.seed} {run}")
+        name, pattern = rng.choice(ALL_TOPICS), rng.choice((PATTERN, LEVEL_PATTERN))
+        return rng.choice(([], [name], [name], [pattern], [name, pattern]))
 
     def add(self, verb, **args):
         self.actions.append(Action(self.now, verb, args))

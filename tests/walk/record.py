@@ -32,7 +32,7 @@ class Contract:
 
 @dataclass
 class Run:
-    """One process of a node or a guest."""
+    """One process of a node, a leaf or a guest."""
     name: str
     peer: str = ""
     ended: float = NEVER  # when the walk began to end it
@@ -45,6 +45,8 @@ class Run:
     folder: bool = False  # it has a data folder
     ready: float = NEVER  # when it printed its ready line
     entry: "Run" = None  # the node through which a guest joined
+    leaf: str = ""  # the machine of a leaf
+    blank: bool = False  # it is a first node that has restarted without a data folder
 
 
 @dataclass
@@ -90,7 +92,7 @@ class Event:
 class Reader:
     """One run of sub."""
     pattern: str
-    kind: str  # live, history or durable
+    kind: str  # live, early (a live one that starts with its node), history or durable
     run: Run
     view: View
     began: float
@@ -99,6 +101,11 @@ class Reader:
     final: bool = False  # it began after all faults had ended
     repeated: bool = False  # a later final reader has taken its place
     items: list = field(default_factory=list)  # (time, line)
+
+    @property
+    def wildcard(self):
+        """The walk's patterns match all of its topics."""
+        return self.pattern.endswith(("#", "+"))
 
 
 @dataclass
@@ -157,6 +164,8 @@ class KeyCall:
 @dataclass
 class Record:
     nodes: list = field(default_factory=list)
+    leaves: list = field(default_factory=list)  # the runs of leaves, which hold no replicas
+    leaf_troubles: list = field(default_factory=list)  # outboxes that do not drain after the faults
     changes: list = field(default_factory=list)
     events: list = field(default_factory=list)
     readers: list = field(default_factory=list)

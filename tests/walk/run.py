@@ -31,26 +31,31 @@ from harness import BIN, PATIENCE, clean_up_on_signals
 from hosts import Hosts
 from key_actions import KeyActions
 from key_checker import check_keys
-from plan import DISK_QUEUE, GROUP_TOPIC, MAPS, QUEUES, TOPICS, Plan
+from leaf_actions import LeafActions
+from leaf_checker import check_leaves
+from plan import ALL_TOPICS, DISK_QUEUE, GROUP_TOPIC, MAPS, QUEUES, Plan
 from queue_actions import QueueActions
 from queue_checker import check_queues
 from record import NEVER, Change, Ending, Event, Reader, Run
+from start_actions import StartActions
+from start_checker import check_starts
 
 NODE_VERBS = ("start", "term", "kill", "pause", "shrink", "leave", "retire", "wipe", "copy", "restore")
+PASSING_RULES = ("lost", "hole", "missed", "unusable")  # events that are on their way can end these faults
 COMMAND_WITHIN = "3s"  # a command that gives up has an unknown outcome, which is no fault
 
 
 class Walk:
     def __init__(self, plan, patience, site):
         self.plan, self.patience = plan, patience
-        self.cluster = Cluster(plan, patience, site)
-        self.record, self.nodes = self.cluster.record, self.cluster.nodes
+        self.cluster = Cluster(plan, patience, site, partial(self.background, StartActions(self).subscribe))
+        self.record, self.nodes = self.cluster.record, {**self.cluster.nodes, **self.cluster.leaves}
         self.log, self.now = self.cluster.log, self.cluster.now
         self.serial, self.errors, self.threads, self.following = itertools.count(1), [], [], []
         self.partitioning = threading.Lock()
-        self.topic_locks = {topic: threading.Lock() for topic in (*TOPICS, *QUEUES, GROUP_TOPIC)}
+        self.topic_locks = {topic: threading.Lock() for topic in (*ALL_TOPICS, *QUEUES, GROUP_TOPIC)}
         self.queues, self.hosts, self.prober = QueueActions(self), Hosts(self), Prober(self.cluster)
-        self.keys = KeyActions(self)
+        self.keys, self.leaves = KeyActions(self), LeafActions(self)
 
     def guarded(self, function, *args, **named):
         try:
@@ -59,8 +64,10 @@ class Walk:
             self.errors.append(traceback.format_exc())
 
     def background(self, function, *args, **named):
-        self.threads.append(threading.Thread(target=self.guarded, args=(function, *args), kwargs=named, daemon=True))
-        self.threads[-1].start()
+        thread = threading.Thread(target=self.guarded, args=(function, *args), kwargs=named, daemon=True)
+        thread.start()
+        self.threads.append(thread)
+        return thread
 
     def join(self):
         while self.threads:
@@ -68,7 +75,7 @@ class Walk:
 
     def act(self):
         """The signals and starts of one node happen in the order of the plan. Nothing else waits."""
-        queues = {name: ThreadPoolExecutor(1) for name in self.nodes}
+        queues = {name: ThreadPoolExecutor(1) for name in self.cluster.nodes}
         try:
             for action in self.plan.actions:
                 time.sleep(max(0, action.at - self.now()))
@@ -76,6 +83,7 @@ class Walk:
                     queues[action.args["node"]].submit(self.guarded, self.operate, action.verb, **action.args)
                 else:
                     self.background(attrgetter(action.verb)(self), **action.args)
+            self.leaves.await_episodes()
         finally:
             self.cluster.healing.set()
             for queue in queues.values():
@@ -257,7 +265,7 @@ class Walk:
 
     def heal(self):
         self.log("the faults end")
-        for node in self.cluster.members():
+        for node in (*self.cluster.members(), *self.cluster.leaves.values()):
             with node.busy:
                 node.start()
         self.join()
@@ -305,21 +313,23 @@ class Walk:
 
     def judge(self, nodes):
         """Waits for events that are still on their way. An earlier final history counts as an ordinary one."""
-        self.note_ended_readers()
-        faults = checker.check(self.record)
-        if any(fault.rule == "unusable" and self.record.endings[fault.topic].trouble for fault in faults):
+        faults = self.check_topics()
+        if self.record.leaf_troubles or any(ending.trouble for ending in self.record.endings.values()):
             return faults
         deadline = time.monotonic() + self.patience
-        while any(fault.rule in ("lost", "hole", "unusable") for fault in faults) and time.monotonic() < deadline:
+        while any(fault.rule in PASSING_RULES for fault in faults) and time.monotonic() < deadline:
             time.sleep(0.5)
             for topic in {fault.topic for fault in faults if fault.rule == "lost"}:
                 earlier = [r for r in self.record.readers if r.final and r.kind == "history" and r.pattern == topic]
                 if earlier and self.read(nodes[0].machine.name, topic, "history", final=True).complete:
                     for reader in earlier:
                         reader.final, reader.repeated = False, True
-            self.note_ended_readers()
-            faults = checker.check(self.record)
+            faults = self.check_topics()
         return faults
+
+    def check_topics(self):
+        self.note_ended_readers()
+        return checker.check(self.record) + check_leaves(self.record) + check_starts(self.record)
 
     def perform(self):
         self.prober.start()
@@ -327,7 +337,8 @@ class Walk:
         nodes = self.heal()
         if len(nodes) < len(self.cluster.members()):
             return [fault for fault in checker.check(self.record) if fault.rule != "unusable"]
-        for topic in TOPICS:
+        self.leaves.drain()
+        for topic in ALL_TOPICS:
             self.background(self.examine, topic, nodes)
         for queue in (*QUEUES, GROUP_TOPIC):
             self.background(self.queues.examine, queue, nodes)
@@ -350,7 +361,7 @@ class Walk:
         for reader in self.record.readers:
             if reader.repeated:
                 continue
-            words = [f"{at:.2f}:{item.get('topic', '')[2:] + ':' if '#' in reader.pattern else ''}{word(item)}"
+            words = [f"{at:.2f}:{item.get('topic', '')[2:] + ':' if reader.wildcard else ''}{word(item)}"
                      for at, item in reader.items if not item.get("state", "").startswith("member_")]
             lines.append(f"{checker.describe(reader)}, until {reader.ended:.2f}: {' '.join(words)}")
         return lines
@@ -391,7 +402,8 @@ def walk(seed, options, site):
     answers, figures = Counter(event.answer for event in one.record.events), Figures.of(one.record)
     print(f"seed {seed}: {'FAILED' if failed else 'passed'} in {seconds:.0f} s; {len(one.record.nodes)} starts, "
           f"{answers['receipt']} receipts, {answers['refused']} refused, {answers['unknown']} unknown; "
-          f"{figures.owed} of {figures.on_disk} owed; {len(one.record.key_calls)} calls for keys")
+          f"{figures.owed} of {figures.on_disk} owed; {len(one.record.key_calls)} calls for keys, "
+          f"{figures.from_outboxes} events owed from outboxes, {figures.early} subscriptions at a start")
     if failed:
         print(f"replay: BOATO_BIN={BIN} {os.path.abspath(__file__)} --seed {seed} --seconds {options.seconds:g}")
     sys.stdout.flush()
