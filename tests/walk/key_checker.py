@@ -74,13 +74,17 @@ class Map:
         wrong = [*self.values(), *self.revisions()]
         yield from wrong
         for key in () if wrong else sorted({call.key for call in self.calls}):
-            yield from Key([call for call in self.calls if call.key == key]).faults()
+            yield from Key([call for call in self.calls if call.key == key and not self.denies_map(call)]).faults()
+
+    def denies_map(self, call):
+        """Such a call is a fault by itself. In the search it would make right answers seem wrong."""
+        return lacks_map(call) and call.began > self.created
 
     def answers(self):
         for call in self.calls:
             if call.code not in (0, 6, *REFUSALS):
                 yield "exit", describe(call)
-            if lacks_map(call) and call.began > self.created:
+            if self.denies_map(call):
                 yield "no_such", f"the map exists since {self.created:.3f}: {describe(call)}"
 
     def values(self):

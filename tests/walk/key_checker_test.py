@@ -173,6 +173,14 @@ class Keys(unittest.TestCase):
         self.absent(adrift=True)
         self.expect("no_such")
 
+    def test_a_missing_map_is_not_taken_for_a_removal(self):
+        self.record.key_changes.append(Change("m", None, None, self.tick(), self.tick(), "done", 1, Contract()))
+        self.put("x", 1)
+        self.remove(code=6)
+        self.absent("there is no topic m")
+        self.get("x", 1)
+        self.expect("no_such")
+
     def test_a_command_ends_with_an_answer(self):
         put = self.put("x")
         for put.code in (1, -11, None):
