@@ -17,8 +17,10 @@
 
 namespace boato {
 
+// GCC makes one access and a byte swap of these two loops only if they are unrolled.
 template <std::unsigned_integral T>
 inline void put_be(std::byte* out, T value) {
+#pragma GCC unroll 8
   for (std::size_t i = 0; i < sizeof(T); ++i)
     out[i] = static_cast<std::byte>(value >> (8 * (sizeof(T) - 1 - i)));
 }
@@ -26,6 +28,7 @@ inline void put_be(std::byte* out, T value) {
 template <std::unsigned_integral T>
 [[nodiscard]] inline T get_be(const std::byte* in) {
   T value = 0;
+#pragma GCC unroll 8
   for (std::size_t i = 0; i < sizeof(T); ++i) value = static_cast<T>(value << 8 | static_cast<T>(in[i]));
   return value;
 }

@@ -54,9 +54,9 @@ Bytes encode_target(std::string_view where, std::span<std::byte> room) {
 }
 
 Bytes target_of(const EventView& event) {
+  if ((event.flags & event_for_some) == 0) return {};
   EventExt ext;
-  if ((event.flags & event_for_some) == 0 || !decode_ext(event.ext, ext)) return {};
-  return ext.target;
+  return decode_ext(event.ext, ext) ? ext.target : Bytes{};
 }
 
 bool all_for_some(const BatchView& batch) {
