@@ -200,7 +200,7 @@ void PathDialer::on(Time now, const LinkInfo& from, const wire::DialBack& messag
 void PathDialer::on_link_up(Time now, const LinkInfo& link) {
   std::erase_if(attempts_, [&](const Attempt& a) { return a.wish.peer == link.peer; });
   std::erase(were_relayed_, ring_place(link.peer));
-  search_.cancel(now, link.peer);
+  search_.cancel(now, link.peer, true);
   if (link.relays > 0) {
     if (link.addresses.empty()) search_.expect_relays();
     upgrades_.push_back({link.id, now + rng_.jitter(upgrade_pause_first), upgrade_pause_first});

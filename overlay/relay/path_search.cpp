@@ -40,11 +40,11 @@ void PathSearch::start(Time now, const PeerId& target, const PeerId& avoid, Sear
   ask(now, std::move(query), minimal ? least : search_first_fan_out);
 }
 
-void PathSearch::cancel(Time now, const PeerId& target) {
+void PathSearch::cancel(Time now, const PeerId& target, bool is_linked) {
   const auto at = std::ranges::find_if(
       queries_, [&](const Query& q) { return q.asker == LinkId{} && q.target == target; });
   if (at != queries_.end()) {
-    set_charge(now, *at, 0);
+    if (is_linked) set_charge(now, *at, 0);
     queries_.erase(at);
   }
   std::erase_if(results_, [&](const Result& r) { return r.target == target; });

@@ -25,7 +25,8 @@ class PathSearch {
 
   // One Result follows. A path through `avoid` is taken only if no other is near.
   void start(Time now, const PeerId& target, const PeerId& avoid, SearchEffort effort);
-  void cancel(Time now, const PeerId& target);
+  // A search that has run out of time counts as failed. One whose target is linked now gets its refund.
+  void cancel(Time now, const PeerId& target, bool is_linked = false);
   [[nodiscard]] std::optional<Result> next_result();
   void expect_relays() { budget_.expect_relays(); }
 
