@@ -132,8 +132,10 @@ bool LossJudge::awaits_leaf(StreamTag stream, Seq last) const {
     const KeptStream* kept = context_.kept->find(stream);
     return !kept || kept->stored.frontier() < last;
   }
+  // A member that has stopped receiving keeps its frontiers, and waits for nothing.
+  const MemberRecord* own = context_.roster.find(context_.self.id);
   const auto index = context_.streams.find(stream);
-  return index && context_.streams[*index].frontier() < last;
+  return own && context_.receives(*own) && index && context_.streams[*index].frontier() < last;
 }
 
 HaveEntry LossJudge::missing(const Inquiry& inquiry, Seq after) const {

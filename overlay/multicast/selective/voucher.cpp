@@ -165,7 +165,9 @@ void Voucher::on_parent(Time now, StreamIndex stream, Seq upto) {
   hear(now, stream, upto);
   if (context_.streams[stream].frontier() < upto) return on_hole(now, stream);
   Watch& w = *find(stream);
-  w.whole_at = now;
+  // A parent that is cut off from the publisher repeats an old frontier.
+  const LinkInfo* parent = context_.links.parent();
+  if (parent && parent->peer == context_.streams[stream].key().publisher) w.whole_at = now;
   w.doubt_since = never;
   w.untold = false;
   w.urgent = w.urgent && upto < w.hurried;
