@@ -13,10 +13,10 @@
 // hash maps, nothing from outside. All callbacks run one at a time; state needs no lock of its own.
 // They run on a thread of the machine, or where Options::deliver_on of the peer says.
 //
-// With snapshot() and restore(), and the default contract or one with Hold::checkpoint, the machine writes
-// its state into its topic now and then, and the replicas delete the operations before it. A replica that is
-// late or falls behind restores that state by itself. Each part of a checkpoint is a version of its own. A
-// topic that exists with the default contract keeps it, and has no checkpoints.
+// With snapshot(), restore() and Hold::checkpoint in its contract, the machine writes its state into its
+// topic now and then, and the replicas delete the operations before it. A replica that is late or falls
+// behind restores that state by itself. Each part of a checkpoint is a version of its own. With the default
+// contract, such a replica gets the state from one that is running; until then its calls time out.
 #pragma once
 
 #include <boato/completion.hpp>

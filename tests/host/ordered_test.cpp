@@ -228,12 +228,13 @@ TEST(Machines, ALateReplicaCatchesUp) {
   EXPECT_EQ(state(from_snapshot, at_c, last->version), "xyz!");
 }
 
-TEST(Machines, TheDefaultContractKeepsWhatALateReplicaNeeds) {
+// Release 0.4.0 declares exactly this contract.
+TEST(Machines, TheDefaultContractStaysAsItIsDeclared) {
   Peer a = started();
   Word word;
   Machine here = machine(a, word.options());
 
-  EXPECT_EQ(a.find_topic("word")->contract().hold, Hold::checkpoint);
+  EXPECT_TRUE(a.topic("word", total, patience));
 }
 
 TEST(Machines, AReplicaThatLacksTheOperationsShowsNoEmptyState) {
@@ -251,16 +252,6 @@ TEST(Machines, AReplicaThatLacksTheOperationsShowsNoEmptyState) {
   EXPECT_EQ(code(there.read(
                 0, [] {}, patience)),
             Errc::fenced);
-}
-
-TEST(Machines, AnExistingTopicKeepsItsContract) {
-  Peer a = started();
-  const Topic declared = opened(a, "word", total);
-  Word word;
-  Machine here = machine(a, word.options());
-
-  EXPECT_TRUE(here.submit(bytes("x"), patience));
-  EXPECT_EQ(declared.contract().hold, Hold::none);
 }
 
 TEST(Machines, ARepeatedOperationIsAppliedOnceAtAnyReplica) {

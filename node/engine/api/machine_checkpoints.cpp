@@ -41,7 +41,8 @@ Result<Publication> publish_checkpoint(CheckpointDriver& driver, Topic& topic,
     sent = TopicAccess::publish(topic, part.data, options, waits);
     return sent.has_value();
   };
-  driver.write(bytes(snapshot.state), part_bytes, snapshot.version + 1, send);
+  const bool releases = topic.contract().hold == Hold::checkpoint;
+  driver.write(bytes(snapshot.state), part_bytes, releases ? snapshot.version + 1 : 0, send);
   return sent;
 }
 
@@ -52,6 +53,7 @@ std::optional<Machine::Snapshot> CheckpointSearch::add(const Event& event) {
   bytes_ += stored_bytes_of(event);
   const auto part = CheckpointPart::of(event);
   if (!part || part->version + 1 < events_.front().number()) return std::nullopt;
+  has_progress_ = true;
   const EventId id = original_id(event);
   const Bytes data = event.payload();
   auto state = assembler_.add({id.publisher, Incarnation{id.incarnation}},

@@ -11,6 +11,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <utility>
 #include <vector>
 
 namespace boato {
@@ -24,7 +25,8 @@ struct CheckpointPart {
   [[nodiscard]] static std::optional<CheckpointPart> of(const Event& event);
 };
 
-// Publishes the state in parts. The last one releases the events that the state includes, and is returned.
+// Publishes the state in parts. The last one is returned. In a topic with Hold::checkpoint, it releases the
+// events that the state includes.
 [[nodiscard]] Result<Publication> publish_checkpoint(CheckpointDriver& driver, Topic& topic,
                                                      const Machine::Snapshot& snapshot,
                                                      std::size_t part_bytes, const PublishWaits& waits);
@@ -39,10 +41,13 @@ class CheckpointSearch {
   [[nodiscard]] std::optional<Machine::Snapshot> add(const Event& event);
   [[nodiscard]] const std::vector<Event>& events() const { return events_; }
   [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
+  // Whether a part of a checkpoint has arrived since the last call.
+  [[nodiscard]] bool take_progress() { return std::exchange(has_progress_, false); }
 
  private:
   std::vector<Event> events_;
   std::uint64_t bytes_ = 0;
+  bool has_progress_ = false;
   CheckpointAssembler assembler_;
 };
 

@@ -8,6 +8,7 @@
 #include "overlay/wire/attributes.hpp"
 
 #include <algorithm>
+#include <charconv>
 #include <string_view>
 #include <utility>
 #include <variant>
@@ -17,6 +18,9 @@ namespace {
 
 // The content type of the event in which a replica tells of its state.
 constexpr std::string_view state_told = "application/vnd.boato.state";
+// The payloads of marks, which release 0.4.0 ignores. An offer ends with the number of the request.
+constexpr std::string_view state_wanted = "state?", state_offered = "state for ";
+constexpr Duration state_asked_again_after = std::chrono::seconds{2};
 constexpr std::size_t checkpoint_part_bytes = std::size_t{256} << 10;
 constexpr std::uint64_t checkpoint_search_bytes_max = std::uint64_t{1} << 30;
 
@@ -50,19 +54,14 @@ ApiCall<Topic> MachineReplica::open_topic(PeerCommon& peer, std::string name, Du
   if (known_partitions(peer.engine->core(), name).split)
     co_return Error{Errc::not_allowed, name + " has partitions: a machine needs one log"};
   std::optional<Contract> contract = options_.contract;
-  // Without checkpoints, no replica could start once the first operations have expired.
-  if (options_.snapshot && options_.restore && *contract == Contract{.order = contract->order}) {
-    std::optional<Contract> held = contract;
-    held->hold = Hold::checkpoint;
-    const auto opened = co_await open_topic_call(peer, name, held, within);
-    if (opened || opened.error().code != Errc::conflict) co_return opened;
-  }
   co_return co_await open_topic_call(peer, std::move(name), std::move(contract), within);
 }
 
 void MachineReplica::begin(Topic opened) {
   topic_ = std::move(opened);
   has_checkpoints_ = topic_.contract().hold == Hold::checkpoint && topic_.contract().domain.empty();
+  shares_state_ = options_.snapshot && options_.restore &&
+                  options_.contract == Contract{.order = options_.contract.order};
   comparison_.emplace(options_.compare_every, 0);
   if (options_.from) begin_at(*options_.from);
 }
@@ -104,9 +103,56 @@ void MachineReplica::on_gap(const Gap& gap) {
   if (gap.reason == Gap::Reason::not_for_you && gap.first <= version_ + 1)  // others of its domain
     return advance(std::max(version_, gap.last));
   if (gap.last <= version_) return;  // what came before a snapshot is not needed
-  if (has_checkpoints_) return static_cast<void>(search_.emplace());
-  fence("operations " + std::to_string(std::max(gap.first, version_ + 1)) + " to " +
-        std::to_string(gap.last) + " are no longer available: start from a snapshot of another replica");
+  lack_ = "operations " + std::to_string(std::max(gap.first, version_ + 1)) + " to " +
+          std::to_string(gap.last) + " are no longer available";
+  if (has_checkpoints_ || shares_state_) return begin_search();
+  fence(lack_ + ": start from a snapshot of another replica");
+}
+
+void MachineReplica::begin_search() {
+  search_.emplace();
+  if (shares_state_) ask_for_state();
+}
+
+void MachineReplica::ask_for_state() {
+  asked_at_ = TopicAccess::handle(topic_)->peer->clock->now();
+  publish_mark(state_wanted);
+}
+
+// After a refusal, the next call that times out asks again.
+void MachineReplica::publish_mark(std::string_view text) {
+  std::ignore = TopicAccess::publish(topic_, bytes(text), {.content_type = mark_type});
+}
+
+// Every current replica offers its state. The order of the topic chooses the one that sends it.
+void MachineReplica::on_mark(const Event& mark, bool is_own) {
+  const std::string_view text = mark.text();
+  if (text == state_wanted) {
+    if (wanted_at_ == 0) wanted_at_ = mark.number();
+    if (live_) publish_mark(std::string{state_offered} + std::to_string(mark.number()));
+    return;
+  }
+  std::uint64_t request = 0;
+  if (text.starts_with(state_offered))
+    std::from_chars(text.data() + state_offered.size(), text.data() + text.size(), request);
+  if (wanted_at_ == 0 || request < wanted_at_) return;
+  wanted_at_ = 0;
+  if (is_own) unwritten_ = Snapshot{mark.number(), options_.snapshot()};
+}
+
+// The replica that was chosen may have ended, or none may have been running.
+Error MachineReplica::explain_timeout(Error timeout) {
+  const std::lock_guard lock{mutex_};
+  if (!search_ || !shares_state_) return timeout;
+  const Time now = TopicAccess::handle(topic_)->peer->clock->now();
+  if (now - asked_at_ >= state_asked_again_after) {
+    if (search_->take_progress())
+      asked_at_ = now;
+    else
+      ask_for_state();
+  }
+  timeout.detail = lack_ + ", and no other replica has sent its state yet";
+  return timeout;
 }
 
 void MachineReplica::on_event(const Event& event) {
@@ -115,10 +161,10 @@ void MachineReplica::on_event(const Event& event) {
     apply(event);
     return advance(event.number());
   }
-  if (!has_checkpoints_ || (search_ && search_->bytes() > checkpoint_search_bytes_max))
-    return fence("operation " + std::to_string(version_ + 1) +
-                 " is missing: start from a snapshot of another replica");
-  if (!search_) search_.emplace();
+  if (!search_) lack_ = "operation " + std::to_string(version_ + 1) + " is missing";
+  if (!(has_checkpoints_ || shares_state_) || (search_ && search_->bytes() > checkpoint_search_bytes_max))
+    return fence(lack_ + ": start from a snapshot of another replica");
+  if (!search_) begin_search();
   const auto checkpoint = search_->add(event);
   if (!checkpoint) return;
   const CheckpointSearch found = *std::exchange(search_, std::nullopt);
@@ -152,6 +198,7 @@ void MachineReplica::apply(const Event& event) {
   }
   const EventId id = event.id();
   const bool own = id.publisher == self_ && id.incarnation == incarnation_;
+  if (type == mark_type && shares_state_) on_mark(event, own);
   // All replicas count the same log. The one that submitted the due operation writes the checkpoint.
   log_bytes_ += stored_bytes_of(event);
   if (has_checkpoints_ && checkpoints_.take_due(log_bytes_) && own && id.seq > own_checkpoint_seq_)

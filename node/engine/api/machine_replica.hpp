@@ -2,6 +2,9 @@
 // One replica of a replicated state machine: what is behind a Machine. It owns the version of the state, the
 // checkpoints and the callbacks of its own operations. The application's callbacks never run at the same
 // time, operations are applied in the order of their numbers, and each accepted `done` runs once. Any thread.
+//
+// A topic with the default contract expires its operations and checkpoints. A replica that lacks operations
+// there asks the others for a new checkpoint. The contract stays the one that release 0.4.0 declares.
 #pragma once
 
 #include <boato/machine.hpp>
@@ -44,6 +47,8 @@ class MachineReplica : public std::enable_shared_from_this<MachineReplica> {
   // Machine::read. Empty: the replica does not have that version yet.
   [[nodiscard]] std::optional<Result<std::uint64_t>> read(std::uint64_t at_least,
                                                           const std::function<void()>& look);
+  // For a call that has waited in vain. A replica that still lacks a state says so, and asks for it again.
+  [[nodiscard]] Error explain_timeout(Error timeout);
   [[nodiscard]] ChangeSignal& changes() { return changed_; }
   [[nodiscard]] std::uint64_t applied() const;
   Result<Snapshot> snapshot();
@@ -52,6 +57,10 @@ class MachineReplica : public std::enable_shared_from_this<MachineReplica> {
   void take(const Item& item);
   void on_gap(const Gap& gap);
   void on_event(const Event& event);
+  void on_mark(const Event& mark, bool is_own);
+  void publish_mark(std::string_view text);
+  void begin_search();
+  void ask_for_state();
   void begin_at(const Snapshot& snapshot);
   void apply(const Event& event);
   void remember_result(const Event& event, const Done& done);
@@ -66,6 +75,7 @@ class MachineReplica : public std::enable_shared_from_this<MachineReplica> {
   std::uint64_t incarnation_;
   std::size_t part_bytes_;
   bool has_checkpoints_ = false;
+  bool shares_state_ = false;     // It writes a checkpoint when another replica asks for one.
   CheckpointDriver checkpoints_;  // Only on_item() uses it, and `log_bytes_`.
   std::uint64_t log_bytes_ = 0;
   std::uint64_t own_checkpoint_seq_ = 0;  // its last part; only on_item() uses it
@@ -75,6 +85,9 @@ class MachineReplica : public std::enable_shared_from_this<MachineReplica> {
   std::uint64_t version_ = 0;  // guarded by mutex_, as the next group
   std::optional<StateComparison> comparison_;
   std::optional<CheckpointSearch> search_;  // operations are missing
+  std::string lack_;                        // which ones
+  std::uint64_t wanted_at_ = 0;             // the number of the oldest request for a state that has no offer
+  Time asked_at_{};
   std::optional<Snapshot> unwritten_;
   std::map<std::uint64_t, std::pair<wire::ProducerMark, Done>> results_;  // by producer
   std::vector<std::pair<Callback, Result<Done>>> finished_;               // to be called without the lock

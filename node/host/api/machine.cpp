@@ -146,7 +146,9 @@ Result<Machine::Done> Machine::place(Bytes operation, std::string_view type, Dur
   }
   const auto done = await_answer(*answer, deadline);
   static_cast<void>(state_->replica->take_waiting(sent->id().seq));
-  return done.value_or(Error{Errc::timeout, "the operation is not ordered yet; it may still be committed"});
+  if (done) return *done;
+  return state_->replica->explain_timeout(
+      {Errc::timeout, "the operation is not ordered yet; it may still be committed"});
 }
 
 Result<std::uint64_t> Machine::read(std::uint64_t at_least, const std::function<void()>& look,
@@ -163,7 +165,7 @@ Result<std::uint64_t> Machine::read(std::uint64_t at_least, const std::function<
                                            : "this replica is at version " + std::to_string(present) +
                                                  ", not yet at " + std::to_string(at_least)};
   error.number = present;
-  return error;
+  return replica.explain_timeout(std::move(error));
 }
 
 std::uint64_t Machine::version() const { return state_->replica->applied(); }
