@@ -77,7 +77,6 @@ void StartResolver::on_replicas_changed() {
 // stream that has begun since the earlier answers.
 bool StartResolver::is_owed_whole(const StreamKey& key) const {
   if (reader_.is_resumed) return true;
-  if (has_merged_ && !had_quorum_) return reader_.starts_now() || reader_.start.kind == PastKind::events;
   return had_quorum_ && !positions_.is_unlisted(reader_.tag_of(key));
 }
 
@@ -102,19 +101,16 @@ void StartResolver::apply(Time now, std::span<const StreamSpan> spans, Effects& 
   }
 }
 
-bool StartResolver::awaits_linked_replica() const {
-  return answers() < std::min(replicas_.quorum(), replicas_.reachable());
-}
-
-// Without links to a quorum, the linked replicas give a start that can only be too early. A start at a number
-// that no answer reaches always needs the quorum, because an earlier start would repeat events.
+// A minority may lag, and would name a start that is too early. Only a start at a number that it has reached
+// is certain.
 void StartResolver::merge(Time now, Effects& fx) {
-  if (unmerged_.empty() || answers() == 0 || awaits_linked_replica()) return;
+  if (unmerged_.empty() || answers() == 0 || answers() < std::min(replicas_.quorum(), replicas_.reachable()))
+    return;
   const PastStart& start = reader_.start;
   const auto [furthest, spans] = unmerged_.merge(start.kind, {reader_.self.id, reader_.self.incarnation});
   const auto ends_before_start = [&](const StreamSpan& span) { return next(span.upto) < Seq{start.value}; };
-  if (answers() < replicas_.quorum() && start.kind == PastKind::number &&
-      std::ranges::any_of(spans, ends_before_start))
+  if (answers() < replicas_.quorum() &&
+      (start.kind != PastKind::number || std::ranges::any_of(spans, ends_before_start)))
     return;
   unmerged_.clear();
   values_.prefer(furthest);
@@ -124,7 +120,7 @@ void StartResolver::merge(Time now, Effects& fx) {
 
 bool StartResolver::takes_unknown_for_new() const {
   const bool reads_all = reader_.is_resumed || reader_.start.kind == PastKind::beginning;
-  return unmerged_.empty() && answers() > 0 && (reads_all || !awaits_linked_replica());
+  return unmerged_.empty() && answers() > 0 && (reads_all || had_quorum_ || answers() >= replicas_.quorum());
 }
 
 bool StartResolver::postpone(const wire::BatchView& batch) {

@@ -54,7 +54,6 @@ class StartResolver {
   [[nodiscard]] std::size_t answers() const;
   [[nodiscard]] bool lacks_streams(Time now) const;
   [[nodiscard]] bool takes_unknown_for_new() const;
-  [[nodiscard]] bool awaits_linked_replica() const;
   [[nodiscard]] bool is_owed_whole(const StreamKey& key) const;
   void apply(Time now, std::span<const StreamSpan> spans, Effects& fx);
   void merge(Time now, Effects& fx);

@@ -207,26 +207,25 @@ TEST_F(Reading, ALateAnswerDoesNotSkipWhatTheReadersPeerHasPublishedMeanwhile) {
   EXPECT_EQ(reader->starts().at(0).upto, Seq{4});
 }
 
-TEST_F(Reading, AStartWaitsForASilentReplicaButNotForAnUnreachableOne) {
-  set = wire::ReplicaSet{std::array{peer(1), peer(3), peer(4)}};
-  begin({PastKind::events, 2, {}});
-  tell({span(9, 2, 4)});
-  EXPECT_EQ(reader->starts().size(), 1U);
-
-  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
-  begin({PastKind::events, 2, {}});
-  tell({span(9, 2, 4)});
-  now += std::chrono::hours{1};
-  turn();
-  EXPECT_TRUE(reader->starts().empty());
-  tell({span(9, 6, 8)}, 0, 2);
-  EXPECT_EQ(reader->starts(), std::vector{span(9, 0, 6)});
+TEST_F(Reading, AStartWaitsForAQuorumWhetherTheOthersAreSilentOrUnreachable) {
+  for (const std::uint8_t other : {std::uint8_t{2}, std::uint8_t{3}}) {
+    set = wire::ReplicaSet{std::array{peer(1), peer(other), peer(4)}};
+    begin({PastKind::events, 2, {}});
+    tell({span(9, 2, 4)});
+    now += std::chrono::hours{1};
+    turn();
+    EXPECT_TRUE(reader->starts().empty());
+    if (other == 3) link(3);
+    tell({span(9, 6, 8)}, 0, other);
+    EXPECT_EQ(reader->starts(), std::vector{span(9, 0, 6)});
+  }
 }
 
-TEST_F(Reading, AReplicaThatReturnsDoesNotMoveTheStartOfAMinority) {
-  set = wire::ReplicaSet{std::array{peer(1), peer(3), peer(4)}};
+TEST_F(Reading, AReplicaThatReturnsDoesNotMoveTheStartOfAQuorum) {
+  set = wire::ReplicaSet{std::array{peer(1), peer(2), peer(3)}};
   begin({PastKind::last, 0, {}});
   tell({span(9, 4, 4)});
+  tell({span(9, 4, 4)}, 0, 2);
   link(3);
   tell({span(8, 2, 2), span(9, 4, 4)}, 0, 3);
   EXPECT_EQ(reader->behind(), 2U);
