@@ -136,8 +136,11 @@ class KeyReader {
       scan_.emplace(*handle, key_, Start::beginning());
     }
     const auto done = co_await scan_->read_upto(committed, deadline);
-    if (!done) co_return done.error();
-    co_return scan_->state();
+    if (done) co_return scan_->state();
+    Error error = done.error();
+    if (const auto minority = current(TopicAccess::handle(topic_))->receipts->minority())
+      error.detail += ": " + minority->detail;
+    co_return error;
   }
 
  private:
