@@ -76,8 +76,9 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
                                       : report.violations.front().rule)
       << "\n"
       << static_cast<std::uint64_t>(report.figures.get("deliveries"));
-  if (options.queues || options.names || options.identity || options.programs)
-    for (const auto& [name, count] : report.notes) out << " " << name << " " << count;
+  const bool has_own_counts = options.queues || options.names || options.identity || options.programs;
+  for (const auto& [name, count] : report.notes)
+    if (has_own_counts || name.starts_with("excuse:")) out << " " << name << " " << count;
   out << "\n";
   if (options.json) {
     out << to_json(report) << "\n";

@@ -84,8 +84,10 @@ void QuorumChecker::on_notice(const TopicNotice& notice) {
 
 void QuorumChecker::on_process_end(const SimPeer& peer) {
   for (const SimTopic& topic : cluster_.topics) {
-    if (topic.contract.durability == Durability::memory && cluster_.replicas.stores(peer, topic))
-      ghost_.lost_replica(topic.ghost_index);
+    if (topic.contract.durability == Durability::memory && cluster_.replicas.stores(peer, topic)) {
+      const TopicRecord* own = peer.core().directory().find(topic.tag);
+      ghost_.lost_copy(cluster_.now(), topic.ghost_index, own ? own->replicas.quorum() : 1);
+    }
     const TopicRecord* record = is_uniform_topic(&topic) ? peer.core().directory().find(topic.tag) : nullptr;
     if (!record) continue;
     if (record->contract.durability == Durability::memory && record->replicas.has(peer.id()))
@@ -134,15 +136,21 @@ bool QuorumChecker::stuck_in_growth(const SimTopic& topic, const TopicRecord& re
   return needs_more;
 }
 
-// One replica is gone for good, and too many others have lost their state.
+// "One of three disks is lost while another replica is down." Only the world's own faults count as a loss.
+// A replica that says that it has caught up since then takes the excuse away.
 bool QuorumChecker::needs_absent_replica(const SimTopic& topic, const TopicRecord& record) const {
   std::size_t running = 0, intact = 0;
   for (const PeerId& voter : record.replicas.voters()) {
     const SimPeer* peer = cluster_.peers.find_running(voter);
-    const auto view = peer ? peer->core().topic(topic.tag) : std::nullopt;
-    if (!view) continue;
+    if (!peer) continue;
     ++running;
-    intact += !view->has_lost_its_copy && (!view->order || peer->core().has_seat(topic.tag)) ? 1 : 0;
+    const bool has_lost_copy = topic.contract.durability == Durability::disk
+                                   ? cluster_.disks.was_wiped(peer->index())
+                                   : peer->process().start > 1;
+    const auto view = peer->core().topic(topic.tag);
+    const bool has_caught_up =
+        view && !view->has_lost_its_copy && (!view->order || peer->core().has_seat(topic.tag));
+    intact += !has_lost_copy || has_caught_up ? 1 : 0;
   }
   return running < record.replicas.size() && intact < record.replicas.quorum();
 }
@@ -167,6 +175,9 @@ void QuorumChecker::excuse_topics_without_quorum() {
     if (cluster_.options.long_faults_end && record && !record->replicas.empty() &&
         (too_few_voters_run(topic, *record) || needs_absent_replica(topic, *record)))
       ghost_.undecided(topic.tag);
+    if (record && record->contract.durability == Durability::memory && record->configuration() > 0)
+      for (const PeerId& voter : record->replicas.voters())
+        ghost_.new_replica(topic.ghost_index, cluster_.peers.index_of(voter));
     if (!record || !wire::is_decided(record->contract)) continue;
     if (too_few_voters_run(topic, *record) || stuck_in_growth(topic, *record)) ghost_.undecided(topic.tag);
   }

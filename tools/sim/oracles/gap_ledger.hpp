@@ -40,7 +40,6 @@ class GapLedger {
       if (later->kind == Kind::period && later->since <= at) at = later->at;
     return at;
   }
-  [[nodiscard]] bool has_gap_after(Time time) const { return !gaps_.empty() && gaps_.back().at > time; }
 
  private:
   enum class Kind : std::uint8_t { events, numbers, period };

@@ -269,18 +269,11 @@ Ghost::Heard Ghost::delivered(Time now, std::uint32_t peer, const Delivery& deli
     if (got.missing.has(seq)) bad("gap", name(stream, seq) + " came after it was reported missing");
     // A subscription that begins now may be handed what is older late: it could have missed it altogether.
     const bool late = s.reader == ReaderId{} && record.at < s.opened;
-    // The causes of an event in a gap are unknown, so the order does not extend through it.
-    // A filtering subscriber gets no gap for expired events that it would not have received.
-    const Duration retention = topics_[topic].contract.retain_for;
-    const bool has_expired = retention > Duration{0} && now - record.at >= retention;
-    const auto shares_gap = [&](std::uint32_t other) {
-      return sessions_[other].durable == s.durable && sessions_[other].gaps.has_gap_after(record.at);
-    };
-    const bool across_gap =
-        long_faults_end_ && (has_expired || s.gaps.has_gap_after(record.at) ||
-                             (s.durable > 0 && std::ranges::any_of(topics_[topic].sessions, shares_gap)));
+    // "Causal order does not hold across a lost event."
     if (topics_[topic].causal() && !before(topic).delivered(peer, place_of(session), at, seq) &&
-        record.at > topics_[topic].forgot && !late && !across_gap)
+        record.at > topics_[topic].forgot && !late &&
+        !(long_faults_end_ && has_lost_since(session, {at, seq}, now) &&
+          verdicts_.excuse("across_a_lost_event")))
       bad("causal", name(stream, seq) + " was delivered after an event that it causally precedes");
     const bool ordered = topics_[topic].contract.order != Order::none;
     if (ordered && seq <= got.last)

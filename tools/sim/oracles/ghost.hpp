@@ -138,8 +138,12 @@ class Ghost {
   // The events just published, from `first` on, form a group.
   void grouped(std::uint32_t peer, TopicTag tag, Seq first);
   void acknowledged(std::uint32_t topic, const StreamKey& key, Seq upto);
-  // A replica of the topic has ended without a disk, or a majority of its disks is gone.
-  void lost_replica(std::uint32_t topic) { topics_[topic].lost_replica = true; }
+  // A replica has lost its copy. `quorum` of them acknowledge an event; a recovery counts as a quorum of 1.
+  void lost_copy(Time now, std::uint32_t topic, std::size_t quorum) {
+    topics_[topic].lost_copies.emplace_back(now, quorum);
+  }
+  // The peer is a replica of a topic in memory whose replicas have changed.
+  void new_replica(std::uint32_t topic, std::uint32_t peer) { topics_[topic].new_replicas.push_back(peer); }
   [[nodiscard]] bool is_undecided(std::uint32_t topic) const { return topics_[topic].undecided; }
   void refounded(TopicTag tag);
   // The peer is told that it follows the numbers of an older founding now: it is correct from its next
@@ -211,11 +215,14 @@ class Ghost {
     Time forgot{};            // see forgot()
     bool aimed = false;       // some events are for some members only
     std::uint32_t order = 0;  // the topic whose causality and numbers it has: itself, or that of its domain
-    bool lost_replica = false;
+    std::vector<std::pair<Time, std::size_t>> lost_copies{};  // when, and the quorum then
+    std::vector<std::uint32_t> new_replicas{};
     std::uint32_t label = 0;  // its number in traces and violations
     [[nodiscard]] bool causal() const {
       return contract.order == Order::causal || contract.order == Order::total_causal;
     }
+    // As many replicas as acknowledge an event have lost their copies since then.
+    [[nodiscard]] bool has_lost_quorum_since(Time since) const;
     [[nodiscard]] bool by_number() const;  // events go out in the order of the voters' log
   };
   struct Session {
@@ -276,6 +283,9 @@ class Ghost {
     return long_faults_end_.has_value();
   }
   [[nodiscard]] Time reported_at(const Session& session, const NumberJudge::Event& event) const;
+  // The subscription has lost an event that was published since then: this one, or a link in a chain of
+  // causes.
+  [[nodiscard]] bool has_lost_since(std::uint32_t session, const NumberJudge::Event& event, Time now) const;
   [[nodiscard]] bool is_excused(const Session& session, const NumberJudge::Event& event) const;
   [[nodiscard]] bool got(std::uint32_t session, const NumberJudge::Event& event) const;
 

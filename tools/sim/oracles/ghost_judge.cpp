@@ -44,21 +44,79 @@ Time Ghost::reported_at(const Session& session, const NumberJudge::Event& e) con
   return session.gaps.reported_at({e.stream, e.seq, event.at, event.number});
 }
 
+bool Ghost::Topic::has_lost_quorum_since(Time since) const {
+  std::size_t lost = 0, quorum = SIZE_MAX;
+  for (const auto& [at, needed] : lost_copies) {
+    if (at < since) continue;
+    ++lost;
+    quorum = std::min(quorum, needed);
+  }
+  return lost >= quorum;
+}
+
+// A subscriber with a filter gets no gap for expired events that it would not have received.
+bool Ghost::has_lost_since(std::uint32_t session, const NumberJudge::Event& e, Time now) const {
+  const Session& s = sessions_[session];
+  const Time since = streams_[e.stream].events[e.seq - 1].at;
+  const Topic& topic = topics_[s.topic];
+  const Duration retention = topic.contract.retain_for;
+  const auto is_same_reader = [&](std::uint32_t other) {
+    return other == session || (s.durable > 0 && sessions_[other].durable == s.durable) ||
+           (sessions_[other].peer == s.peer && topic.order != s.topic);
+  };
+  for (std::uint32_t stream = 0; stream < streams_.size(); ++stream) {
+    const Topic& of = topics_[streams_[stream].topic];
+    for (std::uint64_t seq = 1; of.order == topic.order && seq <= streams_[stream].events.size(); ++seq) {
+      const Time at = streams_[stream].events[seq - 1].at;
+      if (at < since || got(session, {stream, seq})) continue;
+      const auto has_reported = [&](std::uint32_t other) {
+        return is_same_reader(other) && reported_at(sessions_[other], {stream, seq}) != never;
+      };
+      if ((retention > Duration{0} && now - at >= retention) ||
+          std::ranges::any_of(of.sessions, has_reported))
+        return true;
+    }
+  }
+  return false;
+}
+
 bool Ghost::is_excused(const Session& session, const NumberJudge::Event& e) const {
   // Peers need some time to find each other after a fault, and their clocks drift.
   constexpr Duration reunion = std::chrono::seconds{60}, drift = std::chrono::seconds{10};
   const Time reported = long_faults_end_ ? reported_at(session, e) : never;
   const Stream& stream = streams_[e.stream];
   const Topic& topic = topics_[stream.topic];
-  if (long_faults_end_ && topic.undecided) return true;  // The subscriber still waits for a quorum.
+  const Time published = stream.events[e.seq - 1].at;
+  // "No quorum, in a uniform or totally ordered topic: delivery stops." "A history reader waits for a quorum
+  // of disks without a limit." Any other subscriber "waits for a missing event while an unreachable peer may
+  // hold it", which a running publisher rules out for the events since the faults.
+  const auto lacks_old_event = [&] {
+    const auto index = static_cast<std::uint32_t>(&session - sessions_.data());
+    for (std::uint64_t seq = 1; seq <= e.seq && stream.events[seq - 1].at < *long_faults_end_; ++seq)
+      if (!got(index, {e.stream, seq})) return true;
+    return false;
+  };
+  if (long_faults_end_ && topic.undecided &&
+      (wire::is_decided(topic.contract) || topic.causal() || session.reader != ReaderId{} ||
+       stream.ended != never || lacks_old_event()))
+    return verdicts_.excuse("no_quorum");
   if (reported == never) return false;
-  const Duration age = std::min(reported + drift, *long_faults_end_ + reunion) - stream.events[e.seq - 1].at;
-  if (topic.contract.retain_for > Duration{0} && age >= topic.contract.retain_for) return true;
-  if (topic.lost_replica) return true;
+  const Duration age = std::min(reported + drift, *long_faults_end_ + reunion) - published;
+  if (topic.contract.retain_for > Duration{0} && age >= topic.contract.retain_for)
+    return verdicts_.excuse("beyond_the_retention");
+  // "A minority is lost: nothing is lost."
+  if (topic.has_lost_quorum_since(published)) return verdicts_.excuse("lost_replicas");
+  // "Without checkpoints, a new replica in memory reports the payloads that the others no longer hold as
+  // expired."
+  if (published < *long_faults_end_ && std::ranges::count(topic.new_replicas, session.peer) > 0)
+    return verdicts_.excuse("new_replica_in_memory");
   if (stream.ended == never) return false;
-  if (wire::has_replicas(topic.contract)) return e.seq > stream.acknowledged;
-  return std::ranges::none_of(
-      topic.sessions, [&](std::uint32_t other) { return sessions_[other].ended == never && got(other, e); });
+  // "The publisher crashes before a receipt: all survivors get it, or none."
+  if (wire::has_replicas(topic.contract))
+    return e.seq > stream.acknowledged && verdicts_.excuse("no_receipt");
+  // "Delivered if a peer that holds it survives."
+  const auto holds = [&](std::uint32_t other) { return sessions_[other].ended == never && got(other, e); };
+  return std::ranges::none_of(topic.sessions, holds) && verdicts_.excuse("no_holder_survives");
 }
 
 bool Ghost::reported_beyond_retention(std::uint32_t peer, std::uint32_t topic, const StreamKey& key, Seq seq,
@@ -76,7 +134,8 @@ void Ghost::judge_readiness(Time now) {
     if (session.ended != never || session.ready != never) continue;
     ++unready_;
     const Topic& topic = topics_[session.topic];
-    if (long_faults_end_ && !topic.undecided && (session.reader == ReaderId{} || !topic.lost_replica))
+    if (long_faults_end_ && !topic.undecided &&
+        (session.reader == ReaderId{} || !topic.has_lost_quorum_since({})))
       verdicts_.add(now, "ready",
                     "peer " + std::to_string(session.peer) + ": reader " +
                         std::to_string(session.reader.raw()) + " of topic " + std::to_string(topic.label) +

@@ -27,7 +27,11 @@ void EventOracle::on_receipt(std::uint64_t event, const Result<Receipt>& receipt
   if (std::exchange(published.is_answered, true))
     stage_.violation("receipt", name_of(event) + " is answered twice");
   stage_.count(receipt ? "receipts" : "unknown_outcomes");
-  if (!receipt) return;
+  if (!receipt) {
+    const Errc code = receipt.error().code;
+    published.is_refused = code != Errc::timeout && code != Errc::no_quorum && code != Errc::closed;
+    return;
+  }
   if (receipt->id != published.id)
     stage_.violation("receipt", name_of(event) + " gets the receipt of another event");
   published.acknowledged_at = stage_.now();
@@ -85,6 +89,7 @@ void EventOracle::on_event(Subscribed& reading, const Event& event) {
     stage_.violation(rule, reading.label + " gets " + name_of(index) + how);
   };
   stage_.log(reading.process, reading.label + " gets event " + std::to_string(index));
+  events_[index - 1].is_delivered = true;
   const bool is_known = !reading.events.insert(index).second;
   if (!reading.recent.insert(index).second || (is_known && !reading.may_repeat))
     return complain("repeat", " again");
@@ -118,6 +123,20 @@ void EventOracle::check_start(const Subscribed& reading, std::uint64_t index, co
                        " ms before the call");
 }
 
+// "The replicas cannot date an event that was stored just before the call, or after they have restarted, have
+// dropped it from their caches, or the subscriber's clock has jumped."
+bool EventOracle::is_of_unknown_age(const Subscribed& reading, Time told_at, const Gap& gap) const {
+  const Duration wait = told_at - reading.called_at, margin = std::chrono::seconds{5} + wait / 25;
+  const auto is_recent = [&](const Published& published) {
+    return published.topic == gap.topic && published.at <= reading.called_at &&
+           published.acknowledged_at >= reading.called_at - margin;
+  };
+  const auto is_later = [&](Time start) { return start >= reading.called_at - margin && start <= told_at; };
+  return std::ranges::any_of(events_, is_recent) || std::ranges::any_of(store_starts_, is_later) ||
+         wait + margin >= Contract{}.age_limit() ||
+         std::chrono::abs(gap.between->to - gap.between->from - wait) > std::chrono::seconds{1};
+}
+
 // The gap is idle if the subscription has every event of the topic that it may have wanted by then.
 void EventOracle::check_gaps(const Subscribed& reading) {
   for (const auto& [told_at, gap] : reading.gaps) {
@@ -129,7 +148,13 @@ void EventOracle::check_gaps(const Subscribed& reading) {
       has_missed = has_missed || (published.at <= told_at && !reading.events.contains(event) &&
                                   (reading.first_number || published.acknowledged_at >= reading.called_at));
     }
-    if (is_on_disk && !has_missed) stage_.count("idle_gaps:" + gap.cause);
+    if (!is_on_disk || has_missed) continue;
+    if (gap.cause == "late_start" && is_of_unknown_age(reading, told_at, gap))
+      stage_.excuse("age_unknown");
+    else
+      stage_.violation("idle", reading.label + " gets a gap in " + gap.topic + " (" + gap.cause + ") at " +
+                                   std::to_string(told_at.time_since_epoch().count() / 1000) +
+                                   " ms, although it has missed nothing");
   }
 }
 
@@ -178,9 +203,13 @@ void EventOracle::check_missing(const Subscribed& reading, std::uint64_t event) 
 }
 
 void EventOracle::check_end() {
-  for (std::uint64_t event = 1; event < next_event(); ++event)
-    if (!events_[event - 1].is_answered && stage_.is_up(events_[event - 1].process))
+  for (std::uint64_t event = 1; event < next_event(); ++event) {
+    const Published& published = events_[event - 1];
+    if (!published.is_answered && stage_.is_up(published.process))
       stage_.violation("receipt", name_of(event) + " is never answered");
+    if (published.is_refused && published.is_delivered)
+      stage_.violation("refused", name_of(event) + " is refused and delivered");
+  }
   for (const auto& [label, reading] : readings_) {
     if (!stage_.is_up(reading.process) || (reading.may_skip && reading.process.start > 1)) continue;
     if (reading.ready_at.empty()) stage_.violation("resume", label + " never becomes ready");

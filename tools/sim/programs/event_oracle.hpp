@@ -9,7 +9,8 @@
 //   early      A subscription from now gets no event that was acknowledged before it was called.
 //   missed     It gets every acknowledged event that it is owed, or a gap for it.
 //   loss       No acknowledged event of a disk topic becomes a gap, because these worlds lose no disk.
-// It also counts, by cause, the gaps with a period in a disk topic in which nothing was missed.
+//   idle       A disk topic gives no gap with a period in which nothing was missed.
+//   refused    No subscription gets an event whose publisher was told anything but a receipt or `unknown`.
 #pragma once
 
 #include <boato/event.hpp>
@@ -86,6 +87,7 @@ class EventOracle {
     reading.ready_at.try_emplace(topic, stage_.now());
   }
   void on_item(Subscribed& reading, const Item& item);
+  void on_store_started() { store_starts_.push_back(stage_.now()); }
   void check_end();
 
  private:
@@ -95,7 +97,7 @@ class EventOracle {
     std::string topic;  // It may be a partition.
     EventId id;
     Time at;
-    bool is_answered = false;
+    bool is_answered = false, is_refused = false, is_delivered = false;
     Time acknowledged_at = never;
     std::uint64_t number = 0;
   };
@@ -103,6 +105,7 @@ class EventOracle {
   void on_event(Subscribed& reading, const Event& event);
   void check_start(const Subscribed& reading, std::uint64_t index, const Event& event);
   void check_gaps(const Subscribed& reading);
+  [[nodiscard]] bool is_of_unknown_age(const Subscribed& reading, Time told_at, const Gap& gap) const;
   void note_number(std::uint64_t event, std::uint64_t number);
   [[nodiscard]] bool is_owed(const Subscribed& reading, std::uint64_t event) const;
   void check_missing(const Subscribed& reading, std::uint64_t event);
@@ -110,6 +113,7 @@ class EventOracle {
 
   Stage& stage_;
   std::vector<Published> events_;
+  std::vector<Time> store_starts_;
   std::map<std::pair<std::string, std::uint64_t>, std::uint64_t> by_number_;
   std::map<std::string, Subscribed> readings_;
 };

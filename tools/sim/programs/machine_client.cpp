@@ -7,6 +7,8 @@ namespace boato::sim {
 
 void MachineOracle::on_applied(std::uint64_t operation, std::uint64_t version, std::uint64_t state) {
   stage_.count("operations_applied");
+  if (refused_.contains(operation))
+    stage_.violation("refused", "operation " + std::to_string(operation) + " is applied after its refusal");
   if (versions_.try_emplace(operation, version).first->second != version)
     stage_.violation("machine", "operation " + std::to_string(operation) + " is applied at two versions");
   if (states_.try_emplace(version, state).first->second != state)
@@ -16,6 +18,13 @@ void MachineOracle::on_applied(std::uint64_t operation, std::uint64_t version, s
 void MachineOracle::on_done(std::uint64_t operation, const Machine::Done& done) {
   if (versions_[operation] != done.version || states_[done.version] != number_in(done.result))
     stage_.violation("machine", "operation " + std::to_string(operation) + " gets the result of another one");
+}
+
+void MachineOracle::on_refused(std::uint64_t operation) {
+  refused_.insert(operation);
+  if (versions_.contains(operation))
+    stage_.violation("refused",
+                     "operation " + std::to_string(operation) + " is refused after it was applied");
 }
 
 void MachineOracle::check_end() {
@@ -64,10 +73,14 @@ Async<> MachineClient::run() {
 void MachineClient::submit() {
   const std::uint64_t operation = oracle_.next_operation();
   const auto done = [&oracle = oracle_, operation](const Result<Machine::Done>& result) {
-    if (result) oracle.on_done(operation, *result);
+    if (result)
+      oracle.on_done(operation, *result);
+    else if (result.error().code == Errc::expect_failed)
+      oracle.on_refused(operation);
   };
   const auto expect = rng_.chance(0.2) ? std::optional{replica_->applied()} : std::nullopt;
   const auto sent = replica_->send(bytes(std::to_string(operation)), {}, expect, done);
+  if (!sent) oracle_.on_refused(operation);
   if (!sent && (stage_.is_calm() || sent.error().code == Errc::fenced))
     stage_.violation("machine", who() + " cannot submit: " + sent.error().detail);
 }

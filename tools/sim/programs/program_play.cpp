@@ -46,6 +46,7 @@ ProgramList Cast::program(PeerCommon& peer, ProcessId process) {
     return (habits.below(plan.scenario.peers) < 2 || is_certain) && is_played;
   };
 
+  if (process.peer < plan.scenario.stores.count) events_.on_store_started();
   ProgramList clients;
   for (const EventTopicSpec& topic : event_topics)
     if (has_role()) clients.push_back(std::make_unique<EventPublisher>(context(), events_, topic));

@@ -34,7 +34,7 @@ void recover_wiped_topics(World& world) {
       if ((2 * wiped < std::ssize(view->replicas) && !all_lack_evidence) ||
           !peer.core().recover_topic(peer.now(), view->name, peer.id()))
         continue;
-      world.checkers().ghost().lost_replica(topic.ghost_index);
+      world.checkers().ghost().lost_copy(world.now(), topic.ghost_index, 1);
       // The checker misses the wipe of the last disk if no peer runs at that time.
       if (wiped == std::ssize(view->replicas)) world.checkers().ghost().refounded(topic.tag);
       world.finish_step(peer.index());

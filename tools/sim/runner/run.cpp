@@ -356,6 +356,8 @@ Report Run::finish() {
   report.seed = options_.seed;
   report.trace_hash = world_->trace().hash();
   measure(report);
+  const auto& excuses = world_->checkers().verdicts().excuses();
+  report.notes.insert(report.notes.end(), excuses.begin(), excuses.end());
   for (const Gate& gate : scenario_.gates) {
     const double value = report.figures.get(gate.figure);
     report.gates.push_back({gate, value, gate.holds(value)});
