@@ -245,6 +245,7 @@ target_sources(boato PRIVATE
   core/access/access_gossip.cpp
   core/access/read_guard.cpp
   core/base/peer_context.cpp
+  core/base/reach.cpp
   core/base/topic_state.cpp
   core/base/topic_table.cpp
   core/consensus/reconfigurator.cpp
@@ -273,6 +274,7 @@ target_sources(boato PRIVATE
   core/base/address_evidence.cpp
   core/fleet/copy_cleaner.cpp
   core/fleet/fleet.cpp
+  core/fleet/majority_check.cpp
   core/fleet/name_decider.cpp
   core/fleet/name_records.cpp
   core/fleet/name_voter.cpp

@@ -65,10 +65,10 @@ void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declar
                         std::span<const RememberedPeer> peers) {
   const Step core = step(now);
   for (const auto& statements : declarations) core->peer.directory.recover(now, statements);
-  core->peer.expect_guests(now);
+  core->peer.reach.expect_guests(now);
   if (peers.empty()) return;
   core->peer.membership.add_remembered(now, with_ids(peers, core->peer.nodes));
-  core->peer.expect_neighbours(now);
+  core->peer.reach.expect_neighbours(now);
 }
 
 void PeerCore::start(Time now, std::span<const Address> seeds) {
@@ -594,8 +594,8 @@ LookupState PeerCore::ask_about(Time now, std::string_view name) {
   if (state == LookupState::pending && self().is_leaf()) core->finish_step(now);
   return state;
 }
-bool PeerCore::is_out_of_touch(Time now) const { return parts().peer.is_out_of_touch(now); }
-Time PeerCore::in_touch_since() const { return parts().peer.in_touch_since(); }
+bool PeerCore::is_out_of_touch(Time now) const { return parts().peer.reach.is_out_of_touch(now); }
+Time PeerCore::in_touch_since() const { return parts().peer.reach.in_touch_since(); }
 std::optional<PastPositions> PeerCore::past_positions(Time now, TopicTag tag, const PeerId& asker,
                                                       Time earliest, Time latest) const {
   const TopicState* topic = parts().topics.find(tag);

@@ -327,8 +327,9 @@ class Peer {
   Result<Group> join_group(std::string_view name, Duration within = std::chrono::seconds{10});
 
   // Sends a request and waits for its replies. If some but not all of them come, it returns those. Errors:
-  // no_responders (without waiting for the timeout), timeout, not_allowed (Request::fail), would_block,
-  // bad_name, too_large. A handler that calls it keeps this peer's own responders from answering.
+  // no_responders (without waiting for the timeout), no_quorum (the same at a peer that is cut off), timeout,
+  // not_allowed (Request::fail), would_block, bad_name, too_large. A handler that calls it keeps this peer's
+  // own responders from answering.
   Result<std::vector<Event>> request(std::string_view name, Bytes payload,
                                      const RequestOptions& options = {});
   // The same without waiting. Both callbacks run on the delivery thread. Unless the call fails, `on_end` runs

@@ -28,6 +28,7 @@ void CoreParts::finish_step(Time now) {
     peer.directory.on_active(now, peer.active_links(), peer.fx);
     leases.on_active_changed(now);
   }
+  names.finish_step(now);
   record_feed.finish_step(now);
   follower.apply_changes(now);
   rosters.follow_grants(now);
@@ -99,10 +100,10 @@ void CoreParts::add_link(Time now, const LinkUp& up) {
 bool CoreParts::remove_link(Time now, LinkId link, CloseReason why) {
   const LinkInfo* ending = peer.links.find(link);
   if (!ending) return false;
-  const PeerId other = ending->peer;
-  if (ending->leads_to_leaf()) sponsor.on_link_down(now, link, other);
+  const LinkInfo ended = *ending;
+  if (ended.leads_to_leaf()) sponsor.on_link_down(now, link, ended.peer);
   links.on_link_down(now, link, why);
-  fleet.watch().on_link_down(now, other, why);
+  fleet.on_link_down(now, ended, why);
   return true;
 }
 

@@ -68,7 +68,7 @@ class CoreParts {
   LeaseKeeper leases{peer, topics, manager};
   IdleStreams idle_streams{peer, topics, rosters, manager};
   Uplink uplink{peer, topics, rosters, manager};
-  RecordFeed record_feed{peer};
+  RecordFeed record_feed{peer, names};
   Sponsor sponsor{peer, topics, rosters, manager, record_feed};
   DiskOutbox outbox{peer, topics, storage, delivery, manager, publisher};
   LinkManager links{peer, relays, topics, rosters};

@@ -75,6 +75,8 @@ struct LinkInfo {
   std::uint32_t site = 0;          // of the other end
   LinkTransfer transfer{};
   bool congested = false, peer_congested = false;  // as this end and the other one see it (CongestionWatch)
+  std::uint32_t reach = 0,
+                peer_reach = 0;  // the roles by which this end and the other one describe their Reach
 
   bool peer_receiving = false;  // The other end of this relayed link reports a slow transfer.
   bool is_parent = false;       // This peer is a leaf, and the other end is its parent.

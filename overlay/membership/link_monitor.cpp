@@ -44,7 +44,7 @@ void LinkMonitor::send_pong(LinkId to, std::uint32_t token, Effects& fx) const {
 std::uint32_t LinkMonitor::roles_of(LinkId link) const {
   const LinkInfo* info = context_.links.find(link);
   return (info && info->congested ? wire::role_congested : 0U) |
-         (info && info->transfer.is_receiving ? wire::role_receiving : 0U) |
+         (info && info->transfer.is_receiving ? wire::role_receiving : 0U) | (info ? info->reach : 0U) |
          (active_.find(link) ? wire::role_active : 0U) | (liveness_.busy(link) ? wire::role_used : 0U) |
          (context_.links.without_leaves() > context_.config.links_aim ? wire::role_crowded : 0U) |
          (accepts_no_connections(context_.self, context_.links) ? wire::role_hidden : 0U);

@@ -80,8 +80,10 @@ class Membership {
   void set_last_node(bool is_last) { is_last_node_ = is_last; }
   [[nodiscard]] bool is_last_node() const { return is_last_node_; }
   [[nodiscard]] bool has_seeds() const { return seeds_.has_configured(); }
-  // This peer has seeds, and has never had a link to one of them.
-  [[nodiscard]] bool awaits_seed() const { return has_seeds() && !seeds_.has_met_one(); }
+  // This peer has seeds, and none of them has said which nodes it knows. A link alone proves nothing.
+  [[nodiscard]] bool awaits_seed() const { return has_seeds() && !seeds_.has_heard_one(); }
+  // The peer has sent its register of nodes, or keeps none.
+  void on_nodes_heard(const PeerId& peer) { seeds_.on_nodes_heard(peer); }
   [[nodiscard]] const DialFailures& dial_failures() const { return lifecycle_.dial_failures(); }
   [[nodiscard]] std::span<const ActivePeer> active() const { return active_.all(); }
   // Returns whether the active view has changed since the last call.

@@ -87,12 +87,15 @@ SeedDialer::Arrival SeedDialer::on_link_up(const LinkInfo& link) {
   for (Seed& seed : seeds_) {
     if (!seed.matches(link)) continue;
     seed.peer = link.peer;
-    has_met_one_ = has_met_one_ || seed.configured;
     if (!found || seed.down) found = &seed;
   }
   return {.seed = found != nullptr,
           .seed_was_down = found && std::exchange(found->down, false),
           .redialled = redialer_.on_link_up(link)};
+}
+
+void SeedDialer::on_nodes_heard(const PeerId& peer) {
+  for (const Seed& seed : seeds_) has_heard_one_ = has_heard_one_ || (seed.configured && seed.peer == peer);
 }
 
 void SeedDialer::on_departure(Time now, const LinkInfo& link, bool was_neighbour) {

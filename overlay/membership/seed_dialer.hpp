@@ -32,7 +32,7 @@ class SeedDialer {
   void remove(const Address& address);
   [[nodiscard]] bool empty() const { return seeds_.empty(); }
   [[nodiscard]] bool has_configured() const { return has_configured_; }
-  [[nodiscard]] bool has_met_one() const { return has_met_one_; }
+  [[nodiscard]] bool has_heard_one() const { return has_heard_one_; }
 
   // Dials the next seed in turn. If that seed is linked already, it returns the link instead.
   [[nodiscard]] const LinkInfo* dial_next(Effects& fx);
@@ -45,6 +45,7 @@ class SeedDialer {
   void stop_joining() { next_join_ = never; }
 
   [[nodiscard]] Arrival on_link_up(const LinkInfo& link);
+  void on_nodes_heard(const PeerId& peer);
   // The peer of this link may have stopped. If it restarts, it may not know any other peer.
   void on_departure(Time now, const LinkInfo& link, bool was_neighbour);
   void on_dial_failed(Time now, const DialWish& dial);
@@ -76,7 +77,7 @@ class SeedDialer {
   std::vector<Seed> seeds_;
   std::size_t next_seed_ = 0;
   bool has_configured_ = false;
-  bool has_met_one_ = false;
+  bool has_heard_one_ = false;
   Time next_join_ = never;
   Duration join_backoff_{};
   Redialer redialer_;

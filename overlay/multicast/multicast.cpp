@@ -3,6 +3,7 @@
 
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/multicast/tree/forwarding_only.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
 #include "overlay/wire/view_messages.hpp"
 
@@ -115,6 +116,11 @@ void Multicast::on(Time now, const LinkInfo& from, const wire::StartAsk& m, Effe
 void Multicast::start_from_store(Time now) {
   participation_.begin_receiving(now);
   start_requester_.finish(now);
+}
+
+bool Multicast::is_only_way_for(const LinkInfo& from) const {
+  return !context_.replicas && context_.reliable && is_guest_outside(context_, from) &&
+         !guest_reaches_receivers(context_, from);
 }
 
 void Multicast::stop_receiving() {

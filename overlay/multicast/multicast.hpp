@@ -72,6 +72,8 @@ class Multicast {
   }
   [[nodiscard]] bool wants_history() const { return participation_.wants_history(); }
   [[nodiscard]] bool receiving() const { return participation_.receiving(); }
+  // The link leads to a guest that cannot reach every receiver, in a reliable topic without replicas.
+  [[nodiscard]] bool is_only_way_for(const LinkInfo& from) const;
   [[nodiscard]] bool started() const { return participation_.started(); }
   [[nodiscard]] bool awaits_start(LinkId from) const { return start_requester_.awaits(from); }
   std::optional<StreamIndex> start_late_stream(Time now, StreamTag tag, Seq upto, Duration within) {

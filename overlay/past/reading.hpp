@@ -28,7 +28,8 @@ struct Reading {
   bool room = true;  // the application can take more
   // Of a total order: where it begins. A NumberedReader of the same id reads, once that is known.
   std::optional<PastStart> by_number{};
-  bool passed_on = false;  // it does
+  bool passed_on = false;        // it does
+  bool has_been_behind = false;  // The peer has lacked a quorum since then, so its newest number may be old.
 
   [[nodiscard]] bool closing() const { return close_by != never; }
   [[nodiscard]] bool begun() const { return reader.begun() || passed_on; }

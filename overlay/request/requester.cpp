@@ -57,7 +57,7 @@ void Requester::advance(Time now, Open& open) {
   if (!placed && open.round == 0) begin_round(now, open);
   const bool surveyed = open.topic->survey.complete(open.round);
   if (open.attempts.empty() && open.busy.empty() && surveyed)
-    return finish(open, result_when_exhausted(open));
+    return finish(open, result_when_exhausted(now, open));
   if (placed || surveyed)
     waiting_.erase(id);
   else
@@ -228,9 +228,12 @@ void Requester::finish(Open& open, Result<void> result) {
   open_.erase(id);
 }
 
-Result<void> Requester::result_when_exhausted(const Open& open) {
+Result<void> Requester::result_when_exhausted(Time now, const Open& open) const {
   const std::string& name = open.request.name;
   if (open.failure) return *open.failure;
+  if (open.answers == 0 && core_.is_out_of_touch(now))
+    return Error{Errc::no_quorum,
+                 "this peer is cut off from its overlay, and reaches no responder for " + name};
   if (open.answers == 0) return Error{Errc::no_responders, "there are no responders for " + name};
   if (open.request.replies == OutgoingRequest::all) return {};
   return Error{Errc::timeout, name + " got " + std::to_string(open.answers) + " of " +

@@ -89,7 +89,7 @@ class Requester {
   void retry_after_link_loss(Time now);
   void on_timer(Time now, Open& open);
   void finish(Open& open, Result<void> result);
-  [[nodiscard]] static Result<void> result_when_exhausted(const Open& open);
+  [[nodiscard]] Result<void> result_when_exhausted(Time now, const Open& open) const;
   [[nodiscard]] static Error timeout_error(const Open& open);
 
   PeerCore& core_;

@@ -118,6 +118,9 @@ enum LinkRoles : std::uint32_t {
   role_hidden = 8,      // the sender seems to accept no connections
   role_congested = 16,  // the answers of the sender may be late
   role_receiving = 32,  // A slow transfer reaches the sender on this link.
+  // A change of these two is sent at once.
+  role_out_of_touch = 64,  // The sender may have missed declarations.
+  role_isolated = 128,     // Other peers of its overlay may run beyond its reach.
 };
 
 // Receiver: answer PONG at once.

@@ -5,11 +5,13 @@
 #include <boato/types.hpp>
 
 #include "overlay/base/text.hpp"
+#include "overlay/wire/attributes.hpp"
 
 #include <algorithm>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace boato::wire {
 
@@ -21,6 +23,19 @@ inline constexpr std::string_view origin_attribute = "$origin";
 
 [[nodiscard]] inline std::string origin_value(const EventId& id) {
   return to_text(id.publisher) + ':' + std::to_string(id.incarnation) + ':' + std::to_string(id.seq);
+}
+
+// The attributes with this first ID. They stay as they are if they have one already, or no room for it.
+[[nodiscard]] inline std::vector<std::byte> with_origin(Bytes encoded, const EventId& first_id) {
+  const std::string id = origin_value(first_id);
+  std::vector<Attribute> attributes;
+  if (decode_attributes(encoded, attributes) && !has_origin(attributes)) {
+    attributes.push_back({origin_attribute, std::string_view{id}});
+    std::vector<std::byte> extended(attribute_bytes_max);
+    if (const auto size = encode_attributes(attributes, extended))
+      return {extended.data(), extended.data() + *size};
+  }
+  return {encoded.begin(), encoded.end()};
 }
 
 }  // namespace boato::wire

@@ -111,6 +111,35 @@ TEST(Absence, APatternLearnsOfATopicAfterItsPublisherHasLeft) {
   EXPECT_TRUE(has_period_gap(lab.at(1)));
 }
 
+TEST(Absence, APatternThatBeginsOfflineMissesTheOnlyHolderOfAGuestsEvent) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  const std::size_t device = overlay_size;
+  cut_off(lab, device);
+  ASSERT_EQ(lab.add(), device);
+  ASSERT_TRUE(lab.at(device).core->subscribe_pattern(lab.now(), "#"));
+  const TopicTag tag = lab.open(1, Use::subscribe);
+  lab.open(0, Use::publish);
+  lab.pass(seconds{3});
+  lab.kill(2);
+  lab.start_guest(2, 2);
+  lab.pass(seconds{1});
+  lab.open(2, Use::publish);
+  lab.pass(seconds{1});
+  lab.publish(2, tag, "missed");
+  lab.pass(seconds{1});
+  ASSERT_EQ(times(lab.at(1), "missed"), 1U);
+  stop_cleanly(lab, 2);
+  stop_cleanly(lab, 1);
+  lab.pass(seconds{5});
+
+  reconnect(lab);
+  lab.pass(minutes{1});
+
+  EXPECT_EQ(times(lab.at(device), "missed"), 0U);
+  EXPECT_TRUE(has_period_gap(lab.at(device)));
+}
+
 TEST(Absence, TwoMembersJoinWithoutMeetingAndThePublisherLeaves) {
   Lab lab{overlay_size};
   lab.pass(seconds{5});

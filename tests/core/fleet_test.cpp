@@ -49,6 +49,22 @@ TEST_F(StorageNodes, OfTwoEqualSidesOnlyTheOneWithTheOldestNodeCreates) {
   EXPECT_EQ(record(1).replicas.size(), 3U);
 }
 
+TEST_F(StorageNodes, ALinkToASeedThatHasNamedNoNodesFoundsNoSecondOverlay) {
+  add_nodes(1);
+  lab_.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.from == 0 && (kind == wire::Kind::node_digest || kind == wire::Kind::node_push);
+  };
+  add(NodeRole::storage);
+  add(NodeRole::storage, 1);
+  lab_.pass(seconds{30});
+  for (const auto& [id, node] : lab_.at(2).core->nodes().all()) EXPECT_EQ(node.seniority, 0U);
+
+  lab_.drop = {};
+  lab_.pass(seconds{30});
+  EXPECT_EQ(create(2, "t"), Errc{});
+  EXPECT_EQ(record(2).replicas.size(), 3U);
+}
+
 TEST_F(StorageNodes, TwoNodesThatAreCutOffTogetherGiveNoReceipt) {
   add_nodes(5);
   const TopicTag tag = lab_.open(0, Use::subscribe);

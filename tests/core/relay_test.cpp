@@ -587,6 +587,23 @@ TEST_F(RelayedGuests, GetNoReceiptFromANodeThatOnlyForwards) {
   EXPECT_EQ(times(lab.at(subscriber), "event"), 1U);
 }
 
+TEST_F(RelayedGuests, ANodeThatMustAcknowledgeForAnUnreachableReceiverKeepsTheEvent) {
+  lab.open(0, Use::publish);
+  const std::size_t subscriber = add_subscriber(first_release), publisher = add_publisher();
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == subscriber && (kind == wire::Kind::cast || kind == wire::Kind::repair);
+  };
+  lab.publish(publisher, tag, "event");
+  lab.pass(milliseconds{200});
+  ASSERT_TRUE(lab.stored(publisher));
+  lab.kill(publisher);
+  lab.pass(milliseconds{3000});
+  lab.drop = nullptr;
+  lab.pass(milliseconds{30'000});
+
+  EXPECT_EQ(times(lab.at(subscriber), "event"), 1U);
+}
+
 TEST_F(RelayedGuests, ReachAGuestOfTheOldReleaseThroughTheirNode) {
   lab.open(0, Use::publish);
   const std::size_t subscriber = add_subscriber(first_release), publisher = add_publisher();

@@ -101,6 +101,7 @@ void TopicOpener::on_domain_topic_closed(TopicTag own_tag, const std::string& re
 bool TopicOpener::process_pending(Time now) {
   const bool has_work =
       !closed_domain_topics_.empty() || !pending_.empty() || !reopening_.empty() || rerouted_;
+  prefixes_.advance();
   if (std::exchange(rerouted_, false)) reroute(now);
   for (const auto& [feed, reason] : std::exchange(reopening_, {}))
     if (feed->opened) reopen(now, *feed, reason);
@@ -162,11 +163,12 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
       request.answer.give(Error{Errc::no_such, "there is no topic " + pending.name + ": see boato topic ls"});
       return true;
     }
-    if (!request.contract && lacks_contract(pending.name)) {
+    if (!request.contract && lacks_contract(now, pending.name)) {
       if (!core_.is_offline(now) && now < pending.deadline) return false;
-      request.answer.give(Error{Errc::no_quorum, "this leaf is offline, and does not know the contract of " +
-                                                     pending.name +
-                                                     ": use the topic once while it is online"});
+      request.answer.give(Error{
+          Errc::no_quorum, "this leaf is " + std::string{core_.links().parent() ? "cut off" : "offline"} +
+                               ", and does not know the contract of " + pending.name +
+                               ": use the topic once while it is online"});
       return true;
     }
     const TopicRecord* known = core_.directory().find(pending.name);
@@ -369,9 +371,10 @@ bool TopicOpener::outbox_stands_in(Time now, const PendingOpen& pending) {
 
 // The name may be a disk topic, whose publisher relies on the outbox. A topic in memory would lose its
 // events.
-bool TopicOpener::lacks_contract(const std::string& name) const {
-  return core_.self().is_leaf() && (core_.self().flags & wire::flag_outbox) != 0 && !core_.links().parent() &&
-         !core_.domains().carrier(name) && !name.starts_with("boato/") && !name.starts_with("mqtt/") &&
+bool TopicOpener::lacks_contract(Time now, const std::string& name) const {
+  return core_.self().is_leaf() && (core_.self().flags & wire::flag_outbox) != 0 &&
+         (!core_.links().parent() || core_.is_out_of_touch(now)) && !core_.domains().carrier(name) &&
+         !name.starts_with("boato/") && !name.starts_with("mqtt/") &&
          std::ranges::none_of(subscriptions_.feeds(), [&](const auto& feed) {
            return pattern_takes(feed->subscription().pattern(), name);
          });

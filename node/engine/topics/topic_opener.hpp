@@ -107,7 +107,7 @@ class TopicOpener {
   [[nodiscard]] bool awaits_room(Time now, const PendingOpen& pending, Errc code) const;
   // Only a declaration creates the topic of a group.
   [[nodiscard]] static bool outbox_stands_in(Time now, const PendingOpen& pending);
-  [[nodiscard]] bool lacks_contract(const std::string& name) const;
+  [[nodiscard]] bool lacks_contract(Time now, const std::string& name) const;
   [[nodiscard]] bool is_missing_group(const PendingOpen& pending) const;
   [[nodiscard]] bool awaits_group(Time now, const PendingOpen& pending) const;
   void close_group_feed(Feed& feed);

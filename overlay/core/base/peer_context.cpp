@@ -118,33 +118,8 @@ StreamTag PeerContext::stream_tag(const TopicId& topic, const StreamKey& stream)
 }
 
 bool PeerContext::bootstrapped() const {
-  const bool knows_no_peer = links.without_leaves() == 0 && neighbours_expected_until_ == Time{};
+  const bool knows_no_peer = links.without_leaves() == 0 && !reach.expects_neighbours();
   return membership.joined() && (directory.compared() || knows_no_peer);
-}
-
-void PeerContext::expect_neighbours(Time now) {
-  neighbours_expected_until_ = now + config.expect_neighbours_for;
-}
-
-// The storage nodes define the overlay if there are any, because other nodes may be devices that come and go.
-// Either half of an even split may be all that is left, so neither is a minority.
-void PeerContext::count_nodes() {
-  const bool has_folders = std::ranges::any_of(nodes.all(), [](const auto& entry) {
-    return entry.second.is_storage_node() && entry.second.has_folder();
-  });
-  const NodeEntry* own = nodes.find(self.id);
-  bool is_last = own && own->seniority > 0 && nodes.all().size() > 1;
-  std::size_t up = 0, failed = 0;
-  for (const auto& [id, node] : nodes.all()) {
-    // A node that this run has not seen stop may have started again since.
-    is_last = is_last &&
-              (id == self.id || node.has_ended() || (node.phase == wire::NodePhase::stopped && met_a_peer_));
-    if ((!node.stores && nodes.storage_nodes() > 0) || (has_folders && !node.has_folder())) continue;
-    up += node.up() ? 1 : 0;
-    failed += node.down() && node.phase < wire::NodePhase::stopped ? 1 : 0;
-  }
-  membership.set_last_node(is_last);
-  if (std::exchange(in_minority_, up < failed) && !in_minority_) has_silent_nodes_ = false;
 }
 
 bool PeerContext::is_offline(Time now) const {
@@ -154,39 +129,17 @@ bool PeerContext::is_offline(Time now) const {
 
 void PeerContext::update_isolation(Time now) {
   constexpr Duration parent_change_within = std::chrono::seconds{2};
-  if (std::exchange(counted_nodes_, nodes.revision()) != nodes.revision()) count_nodes();
+  reach.update(now);
   offline_from_ = membership.joined() ? never : std::min(offline_from_, now + parent_change_within);
-  if (!membership.active().empty()) neighbours_expected_until_ = Time{};
-  cut_off_ = last_link_was_silent_ && membership.active().empty();
-  isolated_until_ = membership.joined() && !(in_minority_ && has_silent_nodes_)
-                        ? std::max(neighbours_expected_until_, guests_expected_until_)
-                        : never;
-  if (is_out_of_touch(now))
-    in_touch_since_ = never;
-  else if (in_touch_since_ == never && met_a_peer_ && bootstrapped())
-    in_touch_since_ = now;
-}
-
-// The only storage node misses no declaration with replicas, whoever else is away.
-bool PeerContext::is_out_of_touch(Time now) const {
-  if (!membership.joined() || (in_minority_ && has_silent_nodes_)) return true;
-  if (now >= neighbours_expected_until_ || membership.is_last_node()) return false;
-  const NodeEntry* own = nodes.find(self.id);
-  return !own || !own->is_storage_node() || nodes.storage_nodes() > 1;
 }
 
 Duration PeerContext::bootstrap_timeout() const {
   if (turned_away_) return std::chrono::minutes{1};
-  return met_a_peer_ ? std::chrono::seconds{10} : std::chrono::seconds{2};
+  return reach.has_met_a_peer() ? std::chrono::seconds{10} : std::chrono::seconds{2};
 }
 
 void PeerContext::note_link_down(Time now, const LinkInfo& link, CloseReason why) {
-  if ((link.flags & wire::flag_guest) == 0 && !cut_off_) {
-    last_link_was_silent_ =
-        why == CloseReason::dead || why == CloseReason::timeout || why == CloseReason::slow;
-    if (last_link_was_silent_) last_silence_ = now;
-    has_silent_nodes_ |= last_link_was_silent_;
-  }
+  reach.note_link_down(now, link, why);
   turned_away_ |= !bootstrapped() && turned_away(now, link, why);
 }
 

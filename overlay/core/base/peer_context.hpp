@@ -5,6 +5,7 @@
 #include "overlay/access/access_table.hpp"
 #include "overlay/core/base/core_config.hpp"
 #include "overlay/core/base/frame.hpp"
+#include "overlay/core/base/reach.hpp"
 #include "overlay/core/base/watch_list.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
@@ -70,25 +71,9 @@ class PeerContext {
   [[nodiscard]] bool bootstrapped() const;
   // How long to wait for bootstrapped(). It is longer when other peers exist, since thousands may be joining.
   [[nodiscard]] Duration bootstrap_timeout() const;
-  // Before this time the peer may be cut off from its overlay. The reference follows later changes.
-  [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
-  // The peer has no neighbour, and the last one has fallen silent. The reference follows later changes.
-  [[nodiscard]] const bool& cut_off() const { return cut_off_; }
-  // Topics and events may exist that neither this peer nor its neighbours know of.
-  [[nodiscard]] bool is_out_of_touch(Time now) const;
-  // Since then the peer has had a current directory and a neighbour's view of the overlay. never: it has not.
-  [[nodiscard]] Time in_touch_since() const { return in_touch_since_; }
-  // When a link to a node last ended by silence, as in a partition. A crashed process closes its links.
-  [[nodiscard]] Time last_silence() const { return last_silence_; }
   // A device that has no neighbour works with what it remembers.
   [[nodiscard]] bool is_offline(Time now) const;
   void update_isolation(Time now);
-  // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
-  void expect_neighbours(Time now);
-  // A restarted node cannot dial its former guests. It counts as cut off until they have had time to return.
-  void expect_guests(Time now) { guests_expected_until_ = now + config.expect_guests_for; }
-  void note_link_up() { met_a_peer_ = true; }
-  [[nodiscard]] bool has_met_a_peer() const { return met_a_peer_; }
   void note_link_down(Time now, const LinkInfo& link, CloseReason why);
 
   // The machines fork `rng` in this order. Another order changes every simulator trace.
@@ -109,6 +94,7 @@ class PeerContext {
   Reconciler reconciler;
   AccessTable access{config.access, self};
   NodeRegister nodes{config.fleet, self};
+  Reach reach{*this};
   std::set<TopicTag> replicas_opened;  // until LocalReplicas takes them
   std::set<TopicTag> unopened;         // replicas that wait for ReplicaOpener
   WatchList watches;                   // of a leaf
@@ -121,18 +107,8 @@ class PeerContext {
   bool handing_over = false;        // the peer gives up its replicas, and takes no new ones
 
  private:
-  void count_nodes();
-
   std::vector<LinkId> active_;
-  std::uint64_t counted_nodes_ = 0;  // a revision of the register
-  bool in_minority_ = false, has_silent_nodes_ = false;
-  bool met_a_peer_ = false;
-  Time neighbours_expected_until_{};
-  Time guests_expected_until_{};
-  Time isolated_until_{};
-  Time last_silence_ = never, in_touch_since_ = never;
-  Time offline_from_{};  // never: the peer has a neighbour; Time{}: it has not had one
-  bool last_link_was_silent_ = false, cut_off_ = false;
+  Time offline_from_{};       // never: the peer has a neighbour; Time{}: it has not had one
   bool turned_away_ = false;  // a busy seed refused this peer during bootstrap
 };
 

@@ -125,6 +125,13 @@ Time TopicState::ended_deadline() const {
   return std::min(ended->next_deadline(), loads ? ended->loading.read_from : never);
 }
 
+bool TopicState::knows_quorum() const {
+  if (!replication) return true;
+  const auto is_member = [&](const PeerId& voter) { return members().find(voter) != nullptr; };
+  return std::cmp_greater_equal(std::ranges::count_if(replication->set.voters(), is_member),
+                                replication->set.quorum());
+}
+
 bool TopicState::has_all_announcements(Time now, std::uint64_t number) {
   TopicState& numbers = channel();
   bool is_complete = numbers.multicast.judge().knows_frontiers(now, number) &&

@@ -108,6 +108,8 @@ class TopicState {
   // An order channel has everything that was announced before this peer joined.
   [[nodiscard]] bool caught_up() const;
 
+  // The roster lists a quorum of the replicas, if the topic has any.
+  [[nodiscard]] bool knows_quorum() const;
   // The order channel has everything that its replicas had when the sequence number was first missed.
   [[nodiscard]] bool has_all_announcements(Time now, std::uint64_t number);
   // Some of the unreachable peers that may hold missing events or sequence numbers.

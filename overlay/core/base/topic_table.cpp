@@ -49,9 +49,10 @@ TopicState& TopicTable::insert(Time now, const TopicRecord& record, TopicState* 
     slot = free_slots_.back();
     free_slots_.pop_back();
   }
-  const TopicState::World world{
-      peer_.config, peer_.self,  peer_.links, peer_.records,          peer_.slabs,
-      peer_.cache,  peer_.casts, peer_.holds, peer_.isolated_until(), peer_.cut_off()};
+  const TopicState::World world{peer_.config,         peer_.self,  peer_.links,
+                                peer_.records,        peer_.slabs, peer_.cache,
+                                peer_.casts,          peer_.holds, peer_.reach.isolated_until(),
+                                peer_.reach.cut_off()};
   const TopicState::Opening opening{now, !peer_.membership.active().empty(), record.implicit};
   Owned<TopicState> created;
   TopicState& topic = created.emplace(world, record, slot, opening, peer_.rng.fork("topic"), ordered);

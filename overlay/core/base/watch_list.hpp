@@ -18,6 +18,11 @@ class WatchList {
   bool want(Time now, std::string_view pattern) {
     Watch& watch = find_or_add(pattern);
     watch.wanted_at = now;
+    if (watch.state == State::outdated) {
+      watch.state = State::repeated;
+      ++unanswered_;
+      has_unsent_ = true;
+    }
     return watch.state == State::answered;
   }
   // A pattern subscription keeps its watch.
@@ -41,6 +46,11 @@ class WatchList {
     at->second.was_answered = true;
     --unanswered_;
   }
+  // The leaf has released the record of this name. The parent may still have it, and pushes only changes.
+  void on_released(std::string_view name) {
+    const auto at = watches_.find(name);
+    if (at != watches_.end() && at->second.state == State::answered) at->second.state = State::outdated;
+  }
   void on_parent_changed() {
     for (auto& [pattern, watch] : watches_) watch.state = State::unsent;
     unanswered_ = watches_.size();
@@ -49,7 +59,10 @@ class WatchList {
   void send(LinkId parent, Effects& fx) {
     if (!std::exchange(has_unsent_, false)) return;
     for (auto& [pattern, watch] : watches_) {
-      if (watch.state != State::unsent) continue;
+      if (watch.state == State::repeated)
+        fx.send(parent, Flow::control, wire::LeafWatch{pattern, wire::WatchVerb::remove});
+      else if (watch.state != State::unsent)
+        continue;
       watch.state = State::sent;
       fx.send(parent, Flow::control, wire::LeafWatch{pattern, wire::WatchVerb::add});
     }
@@ -59,7 +72,7 @@ class WatchList {
   void prune(Time before, LinkId parent, Effects& fx, const IsKnown& is_known) {
     std::erase_if(watches_, [&](const auto& entry) {
       const Watch& watch = entry.second;
-      if (watch.state != State::answered || watch.pins > 0 || watch.wanted_at >= before ||
+      if (watch.state < State::answered || watch.pins > 0 || watch.wanted_at >= before ||
           is_known(entry.first))
         return false;
       fx.send(parent, Flow::control, wire::LeafWatch{entry.first, wire::WatchVerb::remove});
@@ -68,7 +81,7 @@ class WatchList {
   }
 
  private:
-  enum class State : std::uint8_t { unsent, sent, answered };
+  enum class State : std::uint8_t { unsent, repeated, sent, answered, outdated };
   struct Watch {
     State state = State::unsent;
     bool was_answered = false;

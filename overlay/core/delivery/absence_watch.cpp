@@ -37,15 +37,6 @@ void each_named_member(const TopicRecord* record, const F& f) {
     for (const TopicContact& contact : *list) f(StreamKey{contact.peer, contact.incarnation});
 }
 
-bool knows_quorum(const TopicState& topic) {
-  if (!topic.replication) return true;
-  const wire::ReplicaSet& replicas = topic.replication->set;
-  return std::cmp_greater_equal(
-      std::ranges::count_if(replicas.voters(),
-                            [&](const PeerId& id) { return topic.members().find(id) != nullptr; }),
-      replicas.quorum());
-}
-
 // A large roster may never be without a suspect.
 bool has_suspect_in_small_roster(const Roster& roster) {
   return !roster.suspects().empty() && roster.all().size() <= lost_members_max;
@@ -143,8 +134,12 @@ bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fat
   });
 }
 
-// The topic's record names a process that has come and gone without this peer's notice.
+// The topic's record names a process that has come and gone without this peer's notice. While this peer was
+// out of touch, even a subscriber counts, because it may have been the only holder of a guest's event.
 bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& absence) const {
+  constexpr Duration joins_within = std::chrono::seconds{1};
+  const bool was_away =
+      absence.cause == Cause::own || peer_.reach.in_touch_since() > absence.since + joins_within;
   const auto was_met = [&](const StreamKey& process) {
     return topic.streams.find(peer_.stream_tag(topic.id, process)) ||
            std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
@@ -154,9 +149,8 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
   };
   bool found = false;
   each_named_member(peer_.directory.find(topic.tag), [&](const StreamKey& process) {
-    found =
-        found || (!absence.known.contains(process) && !has_process(topic.members(), process) &&
-                  process.publisher != peer_.self.id && (absence.cause == Cause::own || !was_met(process)));
+    found = found || (!absence.known.contains(process) && !has_process(topic.members(), process) &&
+                      process.publisher != peer_.self.id && (was_away || !was_met(process)));
   });
   return found;
 }
@@ -181,7 +175,7 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
     absence.judge_at = now + absence_settles_after;
     note_return(now, absence.since);
   }
-  if (absence.cause == Cause::alone && !knows_quorum(topic)) absence.judge_at = now + absence_settles_after;
+  if (absence.cause == Cause::alone && !topic.knows_quorum()) absence.judge_at = now + absence_settles_after;
   // The verdict needs the present record of the topic.
   if (now < absence.judge_at || !peer_.bootstrapped())
     return absence.cause != Cause::own && now - absence.since >= absence_remembered_for;
@@ -202,10 +196,10 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
 }
 
 void AbsenceWatch::sweep(Time now) {
-  const Time silence = peer_.last_silence();
+  const Time silence = peer_.reach.last_silence();
   if (silence != never && now - silence < silence_noticed_within)
     note_silent_members(silence - silence_noticed_within);
-  if (peer_.cut_off()) {
+  if (peer_.reach.cut_off()) {
     const Duration unnoticed = peer_.self.is_leaf() ? peer_.config.membership.leaf_keep_alive : Duration{0};
     if (away_since_ == never) begin_own_absence(silence - silence_noticed_within - unnoticed);
     return;

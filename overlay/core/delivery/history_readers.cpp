@@ -19,6 +19,13 @@ namespace {
 constexpr Duration start_poll_interval = std::chrono::milliseconds{20};
 constexpr Duration final_save_timeout = std::chrono::seconds{5};
 
+constexpr std::uint64_t occasion_of_start = std::uint64_t{1} << 62;  // above every sequence number
+
+bool counts_from_newest(const Reading& reading) {
+  const PastKind kind = reading.by_number->kind;
+  return (kind == PastKind::now || kind == PastKind::events) && !(reading.cursor && reading.cursor->begun());
+}
+
 // A user who reads from a minority has chosen to do without the other replicas.
 LostUpto judge_of(TopicState& topic, bool from_minority = false) {
   if (from_minority) return [](Time, StreamTag, SeqRange events) { return events.last; };
@@ -198,8 +205,15 @@ void HistoryReaders::advance(Time now, TopicState& topic, Reading& reading) {
   const bool record_known = peer_.bootstrapped() || now >= waits_from + peer_.bootstrap_timeout();
   const auto& ordering = topic.application_topic().ordering;
   const bool polls = ordering && ordering->poll.mode != NumberPoll::Mode::off;
+  if (reading.by_number && (peer_.reach.cut_off() || !peer_.membership.joined() || !topic.knows_quorum()))
+    reading.has_been_behind = true;
   if (!record_known || !topics_.ready(topic.tag) || polls ||
       (reading.cursor && (!reading.cursor->attached() || reading.cursor->stores_start()))) {
+    reading.look_at = now + start_poll_interval;
+    return;
+  }
+  if (reading.has_been_behind && counts_from_newest(reading) &&
+      !topic.has_all_announcements(now, reading.reader.id().raw() | occasion_of_start)) {
     reading.look_at = now + start_poll_interval;
     return;
   }

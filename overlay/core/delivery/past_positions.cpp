@@ -16,6 +16,11 @@ bool has_all_arrivals_since(const PeerContext& peer, const TopicState& topic, Ti
   return began <= moment && peer.cache.has_all_since(moment);
 }
 
+// This peer has become a replica since then, so old events have reached it late.
+bool is_newcomer(const TopicState& topic, Time moment) {
+  return topic.replica() && topic.replication->began_as_nominee && topic.replication->transferred_at > moment;
+}
+
 PastPosition position_at(const PeerContext& peer, const TopicState& topic, StreamIndex index, Time moment) {
   const Stream& stream = topic.streams[index];
   if (topic.streams.last_change(index) < moment) return {stream.tag(), stream.highest(), stream.highest()};
@@ -35,10 +40,10 @@ PastPosition position_at(const PeerContext& peer, const TopicState& topic, Strea
 }
 
 // Each event that has arrived since then may have taken one number.
-std::uint64_t number_at(const PeerContext& peer, const TopicState& topic, Time moment) {
-  if (!topic.ordering || !topic.replica() ||
+std::optional<std::uint64_t> number_at(const PeerContext& peer, const TopicState& topic, Time moment) {
+  if (!topic.ordering || !topic.replica() || is_newcomer(topic, moment) ||
       (topic.streams.last_change() >= moment && !has_all_arrivals_since(peer, topic, moment)))
-    return 0;
+    return std::nullopt;
   std::uint64_t later = 0;
   peer.cache.each_since(moment, topic.slot, [&](const CachedBatch& batch) {
     later += SeqRange{batch.first, batch.last}.count();
@@ -53,6 +58,7 @@ PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Tim
   PastPositions past;
   past.is_intact_replica = topic.replica() && topic.replication->is_whole() && !topic.replication->lost;
   past.number = number_at(peer, topic, earliest);
+  if (is_newcomer(topic, latest)) latest = topic.replication->transferred_at + Duration{1};
   topic.streams.each([&](StreamIndex index, const Stream&) {
     PastPosition position = position_at(peer, topic, index, latest);
     if (earliest < latest) position.least = position_at(peer, topic, index, earliest).least;

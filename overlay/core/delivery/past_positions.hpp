@@ -6,6 +6,7 @@
 #include "overlay/base/strong.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 namespace boato {
@@ -21,7 +22,8 @@ struct PastPosition {
 
 struct PastPositions {
   bool is_intact_replica = false;
-  std::uint64_t number = 0;  // The total order had reached at least this sequence number.
+  // The total order had reached this sequence number, or was about to. Empty: this peer cannot say.
+  std::optional<std::uint64_t> number;
   std::vector<PastPosition> streams;
 };
 

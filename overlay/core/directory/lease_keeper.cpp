@@ -112,7 +112,7 @@ void LeaseKeeper::sweep(Time now) {
   if (!enabled() || now < swept_at_ + lease_step) return;
   const Duration lease_min = peer_.config.directory.lease_min;
   const bool was_suspended = now - std::exchange(swept_at_, now) > 3 * lease_step;
-  if (was_suspended || now < peer_.isolated_until()) hold_until_ = now + lease_min;
+  if (was_suspended || now < peer_.reach.isolated_until()) hold_until_ = now + lease_min;
   std::vector<TopicTag> renewed;
   for (const auto& topic : topics_.all())
     if (!topic->is_channel() && renew(now, *topic)) renewed.push_back(topic->tag);
@@ -129,6 +129,7 @@ void LeaseKeeper::release_expired(Time now) {
       expired.push_back(record.tag);
   });
   for (const TopicTag tag : expired) {
+    if (const TopicRecord* record = peer_.directory.find(tag)) peer_.watches.on_released(record->name);
     // The record goes first. A farewell in it would be pushed to peers that have released it already.
     peer_.directory.release(tag);
     if (TopicState* topic = topics_.edit(tag)) manager_.destroy(now, *topic);

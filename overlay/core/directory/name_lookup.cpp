@@ -12,7 +12,7 @@ constexpr std::size_t nodes_asked = 8;  // more only if there are more neighbour
 
 bool has_lost_all_nodes(const PeerContext& peer) {
   const auto is_node = [](const LinkInfo& link) { return (link.flags & wire::flag_guest) == 0; };
-  return peer.has_met_a_peer() && std::ranges::none_of(peer.links.all(), is_node);
+  return peer.reach.has_met_a_peer() && std::ranges::none_of(peer.links.all(), is_node);
 }
 
 bool has_genesis(Bytes statements) {
@@ -35,24 +35,31 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
   // After restarts, a small overlay can be linked before its nodes are neighbours again.
   for (const LinkInfo& link : peer_.links.all())
     if (lookup.unanswered.size() < nodes_asked && (link.flags & wire::flag_guest) == 0) ask(&link);
+  lookup.is_blind = peer_.reach.is_out_of_touch(now);
   peer_.fx.send(lookup.unanswered, Flow::control, wire::NameQuery{lookup.token, name});
   return lookup;
 }
 
 LookupState NameLookup::poll_parent(Time now, std::string_view name) {
-  if (peer_.watches.want(now, name)) return LookupState::answered;
+  if (peer_.watches.want(now, name))
+    return peer_.reach.is_out_of_touch(now) ? LookupState::out_of_touch : LookupState::answered;
   if (peer_.is_offline(now)) return LookupState::out_of_touch;
   return peer_.membership.has_seeds() || peer_.links.parent() ? LookupState::pending : LookupState::answered;
 }
 
 // One frozen neighbour must not hold up every new name. A node that is in touch has a whole directory, and
-// counts as an answer.
+// counts as an answer. A guest has none.
 bool NameLookup::awaits_answers(Time now, const Lookup& lookup) const {
-  const auto is_linked = [&](LinkId link) { return peer_.links.find(link) != nullptr; };
-  const auto silent = static_cast<std::size_t>(std::ranges::count_if(lookup.unanswered, is_linked));
-  if (silent == 0) return false;
-  const bool counts_itself = (peer_.self.flags & wire::flag_guest) == 0 && peer_.in_touch_since() != never;
-  return now < lookup.until || lookup.answers + (counts_itself ? 1 : 0) <= silent;
+  std::size_t silent = 0, silent_nodes = 0;
+  for (const LinkId id : lookup.unanswered)
+    if (const LinkInfo* link = peer_.links.find(id)) {
+      ++silent;
+      silent_nodes += (link->flags & wire::flag_guest) == 0 ? 1 : 0;
+    }
+  if (now < lookup.until) return silent > 0 || peer_.reach.doubts_majority;
+  const bool counts_itself =
+      (peer_.self.flags & wire::flag_guest) == 0 && peer_.reach.in_touch_since() != never;
+  return silent_nodes > 0 && lookup.answers - lookup.blind_answers + (counts_itself ? 1 : 0) <= silent_nodes;
 }
 
 LookupState NameLookup::poll(Time now, std::string_view name) {
@@ -60,6 +67,9 @@ LookupState NameLookup::poll(Time now, std::string_view name) {
   auto at = lookups_.find(name);
   if (at == lookups_.end()) at = lookups_.emplace(name, start(now, name)).first;
   Lookup& lookup = at->second;
+  // The answers from a time out of touch may all be those of a minority.
+  if (const bool is_out = peer_.reach.is_out_of_touch(now); std::exchange(lookup.is_blind, is_out) && !is_out)
+    lookup = start(now, name);
   const bool is_guest = (peer_.self.flags & wire::flag_guest) != 0;
   // A node has a version of the other records already, and in a busy topic a newer one is always on its way.
   const bool awaits_records =
@@ -78,22 +88,46 @@ LookupState NameLookup::poll(Time now, std::string_view name) {
     if (has_asked || (is_guest && (lookup.answers > 0 || has_lost_all_nodes(peer_))))
       return LookupState::pending;
   }
-  const bool is_complete = lookup.missing.empty() && !peer_.is_out_of_touch(now);
+  const bool is_complete = lookup.missing.empty() && !peer_.reach.is_out_of_touch(now);
   lookups_.erase(at);
   return is_complete ? LookupState::answered : LookupState::out_of_touch;
 }
 
-void NameLookup::on(const LinkInfo& from, const wire::NameQuery& message) {
-  wire::NameAnswer answer{message.token};
+bool NameLookup::may_answer(Time now, std::string_view name) {
+  return peer_.domains.carrier(name) || (peer_.self.flags & wire::flag_guest) != 0 ||
+         poll(now, name) != LookupState::pending;
+}
+
+void NameLookup::on(Time now, const LinkInfo& from, const wire::NameQuery& message) {
+  constexpr std::size_t questions_max = 4096;
+  const std::string name{message.name};
+  if ((from.flags & wire::flag_guest) == 0 || (!questions_.contains(name) && may_answer(now, name)))
+    return answer(from.id, message.token, name);
+  if (questions_.size() >= questions_max || questions_[name].size() >= questions_max)
+    return peer_.fx.close(from.id, CloseReason::full);
+  questions_[name].emplace_back(from.id, message.token);
+}
+
+void NameLookup::finish_step(Time now) {
+  std::erase_if(questions_, [&](const auto& entry) {
+    if (!may_answer(now, entry.first)) return false;
+    for (const auto& [link, token] : entry.second)
+      if (peer_.links.find(link)) answer(link, token, entry.first);
+    return true;
+  });
+}
+
+void NameLookup::answer(LinkId to, std::uint32_t token, std::string_view name) {
+  wire::NameAnswer answer{token};
   const auto add = [&](const TopicRecord* record) {
     if (record && !answer.records.full()) answer.records.push_back({record->tag, record->version});
   };
-  const TopicRecord* current = peer_.directory.find(message.name);
-  add(peer_.domains.prefix_of(message.name));
+  const TopicRecord* current = peer_.directory.find(name);
+  add(peer_.domains.prefix_of(name));
   add(current);
-  for (const TopicRecord* life : peer_.directory.lives(message.name))
+  for (const TopicRecord* life : peer_.directory.lives(name))
     if (life != current) add(life);
-  peer_.fx.send(from.id, Flow::control, answer);
+  peer_.fx.send(to, Flow::control, answer);
 }
 
 void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& message) {
@@ -101,6 +135,7 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
   if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
   ++at->second.answers;
+  at->second.blind_answers += (from.flags & wire::flag_guest) != 0 || from.peer_reach != 0 ? 1 : 0;
   const auto lives = peer_.directory.lives(at->first);
   wire::TopicNames names;
   for (const wire::TopicVersion& record : message.records) {

@@ -22,7 +22,11 @@ class NameLookup {
   // answered and the named records have arrived. After CoreConfig::name_lookup_within, a majority is enough.
   // A guest has no directory of its own, so it stays pending while it has no link.
   [[nodiscard]] LookupState poll(Time now, std::string_view name);
-  void on(const LinkInfo& from, const wire::NameQuery& message);
+  // A guest or a leaf has no other source, so a node asks its own neighbours before it denies a name to one.
+  [[nodiscard]] bool may_answer(Time now, std::string_view name);
+  void on(Time now, const LinkInfo& from, const wire::NameQuery& message);
+  // Answers the guests whose questions may_answer() has held up.
+  void finish_step(Time now);
   void on(Time now, const LinkInfo& from, const wire::NameAnswer& message);
   // A push with a genesis counts as the record's arrival, whether or not the directory has accepted it.
   void on_push(TopicTag tag, Bytes statements);
@@ -37,15 +41,19 @@ class NameLookup {
     std::vector<TopicTag> records{};  // that the answers have named
     std::vector<TopicTag> missing{};  // of those, the ones that this peer has never received
     std::size_t answers = 0;
+    std::size_t blind_answers = 0;  // of those, the ones from guests and from peers that are out of touch
+    bool is_blind = false;          // This peer is out of touch.
   };
 
   [[nodiscard]] Lookup start(Time now, std::string_view name);
 
+  void answer(LinkId to, std::uint32_t token, std::string_view name);
   [[nodiscard]] LookupState poll_parent(Time now, std::string_view name);
   [[nodiscard]] bool awaits_answers(Time now, const Lookup& lookup) const;
 
   PeerContext& peer_;
   std::map<std::string, Lookup, std::less<>> lookups_;
+  std::map<std::string, std::vector<std::pair<LinkId, std::uint32_t>>> questions_;  // with their tokens
   std::uint32_t last_token_ = 0;
 };
 

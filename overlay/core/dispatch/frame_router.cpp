@@ -148,6 +148,7 @@ void FrameRouter::to_membership(Incoming& f) {
     link->peer_congested = (m.roles & wire::role_congested) != 0;
     link->peer_receiving = link->relays > 0 && (m.roles & wire::role_receiving) != 0;
     link->hidden = (m.roles & wire::role_hidden) != 0;
+    peer_.reach.on_roles(*link, m.roles);
   }
 }
 
@@ -267,6 +268,7 @@ void FrameRouter::on_cast(Incoming& f) {
   topic->application_topic().received.count(f.from, batch.size());
   if (!admit(f.now, f.from, *topic, batch.bytes(), BatchRoute::multicast))
     return peer_.casts.declined(f.from.id, m.number, peer_.fx);
+  if (topic->multicast.is_only_way_for(f.from)) sponsor_.hold_for_guest(f.now, *topic);
   retirer_.make_room(f.now, *topic);
   if constexpr (std::is_same_v<M, wire::Cast>)
     on_batch(f.now, f.from, *topic,

@@ -40,7 +40,13 @@ void Fleet::start(Time now) {
 void Fleet::on_link_up(Time now, const LinkUp& up, const LinkInfo& link) {
   gossip_.on_link_up(link);
   watch_.on_link_up(now, up);
+  majority_.review(now);
   changes_.advance(now);
+}
+
+void Fleet::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
+  watch_.on_link_down(now, link.peer, why);
+  if ((link.flags & wire::flag_guest) == 0 && is_silence(why)) majority_.on_silence(now);
 }
 
 void Fleet::on(Time now, const LinkInfo& from, const wire::NodeDigest& message) {
@@ -98,6 +104,7 @@ void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
     if (node && node->has_ended())
       for (const auto& topic : topics_.all()) topics_.edit(*topic).multicast.judge().holders().on_ended(id);
   }
+  majority_.on_nodes_changed(now);
   changes_.advance(now);
   if (!has_other_nodes) return;
   rebalancer_.on_nodes_changed(now);
@@ -117,6 +124,7 @@ void Fleet::sweep(Time now) {
       now, !disk.failed() && disk.waiting_since() > now - peer_.config.replication.succession.replace_after);
   if (own_.is_old_copy() && !replicas_.has_lost_copies()) own_.on_recovered(now);
   watch_.sweep(now);
+  majority_.review(now);
   changes_.sweep(now);
   voter_.sweep(now);
   survey_.expire(now);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "overlay/core/fleet/copy_cleaner.hpp"
+#include "overlay/core/fleet/majority_check.hpp"
 #include "overlay/core/fleet/name_decider.hpp"
 #include "overlay/core/fleet/name_voter.hpp"
 #include "overlay/core/fleet/node_watch.hpp"
@@ -33,6 +34,8 @@ class Fleet {
 
   void start(Time now);
   void on_link_up(Time now, const LinkUp& up, const LinkInfo& link);
+  // The link has left the link table.
+  void on_link_down(Time now, const LinkInfo& link, CloseReason why);
   void on(Time now, const LinkInfo& from, const wire::NodeDigest& message);
   void on(const LinkInfo& from, const wire::NodePull& message) { gossip_.on(from, message); }
   void on(Time now, const LinkInfo& from, const wire::NodePush& message);
@@ -64,6 +67,7 @@ class Fleet {
   RegisterGossip gossip_{peer_};
   OwnNode own_{peer_};
   NodeWatch watch_{peer_};
+  MajorityCheck majority_{peer_, watch_};
   RegisterChanges changes_{peer_, own_, gossip_, replicas_.placer()};
   NameVoter voter_{peer_, gossip_};
   NameDecider decider_{peer_, own_, gossip_, replicas_.placer()};

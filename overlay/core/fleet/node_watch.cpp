@@ -104,6 +104,7 @@ bool NodeWatch::probe(Time now, const NodeEntry& node) {
 
 void NodeWatch::on_dial_failed(Time now, const DialWish& dial) {
   const bool was_probe = probes_.erase(dial.peer) > 0;
+  if (was_probe && !dial.vacant) peer_.reach.note_silent_node();
   if (dial.vacant || trusts_one_probe(peer_, dial.peer))
     report_down(now, dial.peer);
   else if (was_probe)

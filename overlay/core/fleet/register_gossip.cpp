@@ -105,7 +105,9 @@ void RegisterGossip::announce(Time now) {
 // A restarted node gets the record of its last run before any vote. It may show that its folder is an old
 // copy.
 void RegisterGossip::on_link_up(const LinkInfo& link) {
-  if (!both_keep_register(peer_.self, link.flags) || link.keep_alive > Duration{0}) return;
+  if (!both_keep_register(peer_.self, link.flags) || link.keep_alive > Duration{0})
+    return peer_.membership.on_nodes_heard(link.peer);
+  if ((link.flags & wire::flag_guest) != 0) peer_.membership.on_nodes_heard(link.peer);
   if (!informed_ || has_only_joining_nodes(peer_.nodes))
     if ((link.flags & wire::flag_guest) == 0) differing_[link.id] = ~peer_.nodes.digest();
   if (const NodeEntry* node = peer_.nodes.find(link.peer);
@@ -137,10 +139,15 @@ bool RegisterGossip::is_informed() const {
 }
 
 void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodeDigest& message) {
-  informed_ = informed_ || message.digest == peer_.nodes.digest();
+  if (message.digest == peer_.nodes.digest()) on_informed(from);
   differing_[from.id] = message.digest;
   if (informed_ && is_over_budget()) return;
   if (now >= pull_until_ || !peer_.links.find(pulling_)) pull_next(now);
+}
+
+void RegisterGossip::on_informed(const LinkInfo& by) {
+  informed_ = true;
+  peer_.membership.on_nodes_heard(by.peer);
 }
 
 void RegisterGossip::pull_next(Time now) {
@@ -151,7 +158,9 @@ void RegisterGossip::pull_next(Time now) {
                   is_over_budget() ? static_cast<std::ptrdiff_t>(rng_.below(differing_.size())) : 0);
     const auto [link, digest] = *at;
     differing_.erase(at);
-    if (digest != peer_.nodes.digest() && peer_.links.find(link)) return pull(now, link, 0);
+    const LinkInfo* info = peer_.links.find(link);
+    if (info && digest != peer_.nodes.digest()) return pull(now, link, 0);
+    if (info) on_informed(*info);
   }
 }
 
@@ -196,7 +205,7 @@ void RegisterGossip::on(const LinkInfo& from, const wire::NodePull& message) {
 void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodePush& message) {
   if (!merge(now, from, message.statements) || !message.ends_answer || from.id != pulling_) return;
   if (message.next != 0) return pull(now, from.id, message.next);
-  informed_ = true;
+  on_informed(from);
   pull_until_ = {};
   if (!is_over_budget()) pull_next(now);
 }
@@ -220,12 +229,13 @@ void RegisterGossip::sweep(Time now) {
   strangers_.sweep(now);
   if (now >= pull_until_) pull_next(now);
   if (compare_at_ == never) compare_at_ = now + rng_.jitter(peer_.config.fleet.compare_every);
-  if (informed_ && now < compare_at_) return;
+  const bool may_rest = informed_ && !(peer_.membership.awaits_seed() && has_only_joining_nodes(peer_.nodes));
+  if (may_rest && now < compare_at_) return;
   const Directory::Active active = peer_.active_links();
   const LinkInfo* link = active.empty() ? nullptr : peer_.links.find(active[rng_.below(active.size())]);
   if (!link || !both_keep_register(peer_.self, link->flags) || (link->flags & wire::flag_guest) != 0) return;
   compare_at_ = never;
-  if (informed_)
+  if (may_rest)
     peer_.fx.send(link->id, Flow::control, wire::NodeDigest{peer_.nodes.digest()});
   else if (now >= pull_until_)
     pull(now, link->id, 0);

@@ -45,6 +45,7 @@ class RegisterGossip {
  private:
   void pull(Time now, LinkId link, std::uint32_t first);
   void pull_next(Time now);
+  void on_informed(const LinkInfo& by);
   [[nodiscard]] bool is_over_budget() const;
   void announce(Time now);
 

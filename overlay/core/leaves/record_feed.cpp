@@ -34,7 +34,7 @@ void RecordFeed::on(Time, const LinkInfo& from, const wire::LeafWatch& message) 
   } else if (watched.size() >= peer_.config.directory.records_max) {
     peer_.fx.close(from.id, CloseReason::full);
   } else if (watched.emplace(message.pattern).second) {
-    unanswered_.emplace_back(from.id, message.pattern);
+    unanswered_[std::string{message.pattern}].push_back(from.id);
   }
 }
 
@@ -89,8 +89,14 @@ void RecordFeed::finish_step(Time now) {
   }
   is_informed_ = is_informed_ || peer_.bootstrapped() || now - peer_.started >= peer_.bootstrap_timeout();
   if (!is_informed_) return;
-  for (const auto& [link, pattern] : std::exchange(unanswered_, {}))
-    if (const auto leaf = leaves_.find(link); leaf != leaves_.end()) answer(now, link, leaf->second, pattern);
+  std::erase_if(unanswered_, [&](const auto& entry) {
+    const std::string& pattern = entry.first;
+    if (!has_wildcard(pattern) && !names_.may_answer(now, pattern)) return false;
+    for (const LinkId link : entry.second)
+      if (const auto leaf = leaves_.find(link); leaf != leaves_.end())
+        answer(now, link, leaf->second, pattern);
+    return true;
+  });
 }
 
 std::vector<LinkId> RecordFeed::leaves() const {

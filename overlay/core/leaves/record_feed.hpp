@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/core/base/peer_context.hpp"
+#include "overlay/core/directory/name_lookup.hpp"
 #include "overlay/wire/leaf_messages.hpp"
 
 #include <map>
@@ -15,7 +16,7 @@ namespace boato {
 
 class RecordFeed {
  public:
-  explicit RecordFeed(PeerContext& peer) : peer_{peer} {}
+  RecordFeed(PeerContext& peer, NameLookup& names) : peer_{peer}, names_{names} {}
 
   void on(Time now, const LinkInfo& from, const wire::LeafWatch& message);
   // The links of the leaves whose parent this peer is.
@@ -38,8 +39,9 @@ class RecordFeed {
   void push(Time now, LinkId link, const Leaf& leaf, const TopicRecord& record);
 
   PeerContext& peer_;
+  NameLookup& names_;
   std::map<LinkId, Leaf> leaves_;
-  std::vector<std::pair<LinkId, std::string>> unanswered_;
+  std::map<std::string, std::vector<LinkId>> unanswered_;
   bool is_informed_ = false;  // This peer has had the overlay's records.
 };
 

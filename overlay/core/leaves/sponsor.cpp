@@ -15,6 +15,10 @@ namespace {
 constexpr Duration sponsor_stays_least = std::chrono::seconds{5},
                    orphan_check_every = std::chrono::seconds{10};
 
+Duration stay_of(const TopicState& topic) {
+  return std::max(wire::retention_in_caches(topic.contract()), 3 * orphan_check_every);
+}
+
 std::vector<StreamTag> streams_numbered_in(const wire::BatchView& announcements) {
   std::vector<StreamTag> streams;
   wire::EventCursor events{announcements.events};
@@ -60,14 +64,26 @@ void Sponsor::on(Time now, const LinkInfo& from, const wire::LeafJoin& message, 
   if (!topic->leaves) {
     if ((message.wishes & wire::leaf_wants_history) != 0 && !topic->wants_events() && !topic->replication)
       topic->multicast.want_history(true, now);
-    topic->leaves.emplace();
-    sponsored_.insert(topic->tag);
-    manager_.apply_uses(now, *topic);
+    take_on(now, *topic);
   }
   detach(*topic, from.peer, now);
   topic->leaves->all[from.peer] = {from.id, message.wishes, peer_.slabs.copy(body.bytes())};
   topic->leaves->waiting.insert(from.peer);
   peer_.sponsor_due.insert(topic->tag);
+}
+
+void Sponsor::take_on(Time now, TopicState& topic) {
+  topic.leaves.emplace();
+  sponsored_.insert(topic.tag);
+  manager_.apply_uses(now, topic);
+}
+
+void Sponsor::hold_for_guest(Time now, TopicState& topic) {
+  if (!topic.leaves) {
+    if (topic.wants_events() || !peer_.may_store(now, peer_.self.id, topic.name)) return;
+    take_on(now, topic);
+  }
+  topic.leaves->stay_until = std::max(topic.leaves->stay_until, now + stay_of(topic));
 }
 
 void Sponsor::admit(Time now, TopicState& topic, const LinkInfo& link) {
@@ -162,8 +178,7 @@ void Sponsor::on_link_down(Time now, LinkId link, const PeerId& leaf) {
   for (const TopicTag tag : sponsored_) {
     const TopicState* topic = topics_.find(tag);
     if (!topic || !topic->leaves || !topic->leaves->all.contains(leaf)) continue;
-    const Duration stay = std::max(wire::retention_in_caches(topic->contract()), 3 * orphan_check_every);
-    detach(topics_.edit(*topic), leaf, now + stay);
+    detach(topics_.edit(*topic), leaf, now + stay_of(*topic));
     orphans_at_ = now;
   }
 }

@@ -17,6 +17,9 @@ class Sponsor {
 
   void on(const LinkInfo& from, const wire::LeafHello& message);
   void on(Time now, const LinkInfo& from, const wire::LeafJoin& message, const EventRef& body);
+  // A guest takes this peer's acknowledgement for a stored copy. So this peer receives the topic as a parent
+  // does, and can repair the guest's events for as long as the retention lasts.
+  void hold_for_guest(Time now, TopicState& topic);
   // Call it when a link to a leaf has ended.
   void on_link_down(Time now, LinkId link, const PeerId& leaf);
   void finish_step(Time now);
@@ -24,6 +27,7 @@ class Sponsor {
 
  private:
   void refuse(Time now, LinkId leaf, const TopicRecord& record);
+  void take_on(Time now, TopicState& topic);
   void admit(Time now, TopicState& topic, const LinkInfo& link);
   void attach(TopicState& topic, const LinkInfo& link, const MemberRecord& entry, bool resumes);
   static void detach(TopicState& topic, const PeerId& leaf, Time stay_until);

@@ -69,8 +69,8 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
     remove_link(now, loser, CloseReason::duplicate);
   }
   fx.count(Counter::links_up);
-  peer_.note_link_up();
   LinkInfo& added = peer_.links.add(up, now);
+  peer_.reach.note_link_up(added);
   added.site = wire::site_of(up.attributes);
   added.other_site = added.site != wire::site_of(peer_.self.attributes);
   added.punched = up.punched;

@@ -25,18 +25,6 @@ std::vector<std::byte> moved_ext(Bytes encoded, const wire::Cause& follows) {
   return moved;
 }
 
-std::vector<std::byte> with_origin(Bytes encoded, const wire::BatchView& batch, Seq seq) {
-  const std::string id = wire::origin_value({batch.publisher, batch.incarnation.raw(), seq.raw()});
-  std::vector<Attribute> attributes;
-  if (wire::decode_attributes(encoded, attributes) && !wire::has_origin(attributes)) {
-    attributes.push_back({wire::origin_attribute, std::string_view{id}});
-    std::vector<std::byte> extended(wire::attribute_bytes_max);
-    if (const auto size = wire::encode_attributes(attributes, extended))
-      return {extended.data(), extended.data() + *size};
-  }
-  return {encoded.begin(), encoded.end()};
-}
-
 }  // namespace
 
 EventRef sign_moved(const Self& self, const TopicId& destination, const StreamMove& move,
@@ -51,7 +39,10 @@ EventRef sign_moved(const Self& self, const TopicId& destination, const StreamMo
   for (wire::EventView event; events.next(event); seq = next(seq)) {
     if (seq < first) continue;
     const auto ext = moved_ext(event.ext, seq == next(move.base) ? move.follows : wire::Cause{});
-    const auto attributes = keeps_ids ? std::vector<std::byte>{} : with_origin(event.attributes, batch, seq);
+    const auto attributes =
+        keeps_ids
+            ? std::vector<std::byte>{}
+            : wire::with_origin(event.attributes, {batch.publisher, batch.incarnation.raw(), seq.raw()});
     event.ext = ext;
     if (!keeps_ids) event.attributes = attributes;
     BOATO_CHECK(moved.add(event));

@@ -41,6 +41,7 @@ struct Replication {
   Journal* journal = nullptr;            // of `holder`
   std::optional<Succession> succession;  // it has a say in who keeps the topic next
   std::uint64_t whole = 1;               // it holds all that it owes to this configuration
+  Time transferred_at{};                 // when this process last finished a state transfer
   bool lost = false;                     // its disk is gone, and it has not heard yet what was there
   Time nominated_at = never;             // when this process was last asked to become a replica
   bool began_as_nominee = false;         // its store had nothing of the topic before

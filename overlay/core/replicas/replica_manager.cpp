@@ -310,6 +310,7 @@ void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
   if (transfer.number() != r.number || (r.is_whole() ? transfer.lacks_witnesses() : !transfer.done())) return;
   r.catch_up->set_former_replicas({});
   if (std::exchange(r.whole, r.number) == r.number) return topic.history_server->transfer.reset();
+  r.transferred_at = now;
   if (std::exchange(r.lost, false)) resume_acknowledging(topic);
   if (topic.ended) topics_.schedule_sequencer(topic);
   topic.history_server->transfer.reset();

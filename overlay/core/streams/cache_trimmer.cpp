@@ -87,7 +87,7 @@ bool CacheTrimmer::expects_members(Time now, TopicState& topic) const {
     const MemberRecord* member = roster.find(entry.first);
     return now - entry.second < members_join_within && !(member && roster.receives(*member));
   };
-  if (now < peer_.isolated_until() || !peer_.membership.lost_peers().empty() ||
+  if (now < peer_.reach.isolated_until() || !peer_.membership.lost_peers().empty() ||
       std::ranges::any_of(roster.gone(), may_return) ||
       std::ranges::any_of(topic.stability.starting, is_starting))
     return true;

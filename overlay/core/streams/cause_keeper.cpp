@@ -43,7 +43,7 @@ void CauseKeeper::drop_oldest() {
 }
 
 bool CauseKeeper::is_needed(Time now, const TopicState& topic, const Batch& batch) const {
-  if (std::max(batch.arrived_at, peer_.in_touch_since()) > now - publisher_stores_within) return true;
+  if (std::max(batch.arrived_at, peer_.reach.in_touch_since()) > now - publisher_stores_within) return true;
   const wire::BatchView view = wire::view_of(batch.bytes.bytes());
   return topic.members().find_gone(view.publisher) &&
          topic.multicast.judge().holders().may_run({view.publisher, view.incarnation});
@@ -86,7 +86,7 @@ void CauseKeeper::sweep(Time now) {
     const TopicState* topic = topics_.find(at->first);
     const bool is_kept = topic && keeps_causes(*topic);
     // In a busy topic the cache drops batches early, while their publisher is sending them to the replicas.
-    const bool is_calm = peer_.in_touch_since() <= now - publisher_stores_within;
+    const bool is_calm = peer_.reach.in_touch_since() <= now - publisher_stores_within;
     std::deque<Batch> left;
     for (Batch& batch : at->second.batches) {
       const bool stays = is_kept && is_needed(now, *topic, batch);

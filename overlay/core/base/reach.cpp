@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/base/reach.hpp"
+
+#include "overlay/core/base/peer_context.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+namespace {
+
+constexpr std::uint32_t reach_roles = wire::role_out_of_touch | wire::role_isolated;
+
+bool leads_to_guest(const LinkInfo& link) { return (link.flags & wire::flag_guest) != 0; }
+
+// The storage nodes define the overlay if there are any, because other nodes may be devices that come and go.
+// A node that waits for its admission may have joined either side of a partition.
+std::vector<const NodeEntry*> defining_nodes(const NodeRegister& nodes) {
+  bool has_folders = false, has_admitted = false;
+  for (const auto& [id, node] : nodes.all()) {
+    has_folders = has_folders || (node.is_storage_node() && node.has_folder());
+    has_admitted = has_admitted || (node.is_storage_node() && node.seniority > 0);
+  }
+  std::vector<const NodeEntry*> found;
+  for (const auto& [id, node] : nodes.all())
+    if (!node.gone() && (node.stores || nodes.storage_nodes() == 0) && (node.has_folder() || !has_folders) &&
+        (node.seniority > 0 || !has_admitted))
+      found.push_back(&node);
+  return found;
+}
+
+}  // namespace
+
+std::vector<const NodeEntry*> Reach::counted_nodes() const {
+  std::vector<const NodeEntry*> counted = defining_nodes(peer_.nodes);
+  std::erase_if(counted, [](const NodeEntry* node) { return node->phase >= wire::NodePhase::stopped; });
+  return counted;
+}
+
+// Either half of an even split may be all that is left, so neither is a minority.
+void Reach::count_nodes() {
+  const NodeRegister& nodes = peer_.nodes;
+  const NodeEntry* own = nodes.find(peer_.self.id);
+  bool is_last = own && own->seniority > 0 && nodes.all().size() > 1;
+  is_unfounded_ = nodes.storage_nodes() > 0;
+  for (const auto& [id, node] : nodes.all()) {
+    // A node that this run has not seen stop may have started again since.
+    is_last = is_last && (id == peer_.self.id || node.has_ended() ||
+                          (node.phase == wire::NodePhase::stopped && met_a_peer_));
+    is_unfounded_ = is_unfounded_ && node.seniority == 0;
+  }
+  peer_.membership.set_last_node(is_last);
+  const std::vector<const NodeEntry*> counted = counted_nodes();
+  const auto up = std::ranges::count_if(counted, &NodeEntry::up);
+  may_be_minority_ = !met_a_node_ && 2 * up < std::ssize(defining_nodes(nodes));
+  if (std::exchange(in_minority_, 2 * up < std::ssize(counted)) && !in_minority_) has_silent_nodes_ = false;
+}
+
+// Nodes that have met only each other may all wait for a seed in an overlay that exists.
+bool Reach::lacks_majority() const {
+  const auto is_isolated = [](const LinkInfo& link) { return (link.peer_reach & wire::role_isolated) != 0; };
+  return doubts_majority || (in_minority_ && has_silent_nodes_) ||
+         (is_unfounded_ && peer_.membership.has_seeds() &&
+          (peer_.membership.awaits_seed() || std::ranges::any_of(peer_.links.all(), is_isolated)));
+}
+
+// The only storage node misses no declaration with replicas, whoever else is away.
+bool Reach::expects_nodes(Time now) const {
+  if (now >= neighbours_expected_until_ || peer_.membership.is_last_node()) return false;
+  const NodeEntry* own = peer_.nodes.find(peer_.self.id);
+  return !own || !own->is_storage_node() || peer_.nodes.storage_nodes() > 1;
+}
+
+bool Reach::all_neighbours_say(std::uint32_t role) const {
+  const auto says = [&](const ActivePeer& neighbour) {
+    const LinkInfo* link = peer_.links.find(neighbour.link);
+    return link && (link->peer_reach & role) != 0;
+  };
+  return !peer_.membership.active().empty() && std::ranges::all_of(peer_.membership.active(), says);
+}
+
+bool Reach::is_out_of_touch(Time now) const {
+  return !peer_.membership.joined() || in_minority_ || may_be_minority_ || lacks_majority() ||
+         all_neighbours_say(wire::role_out_of_touch) || expects_nodes(now);
+}
+
+void Reach::expect_neighbours(Time now) {
+  neighbours_expected_until_ = now + peer_.config.expect_neighbours_for;
+}
+
+void Reach::expect_guests(Time now) { guests_expected_until_ = now + peer_.config.expect_guests_for; }
+
+void Reach::note_link_up(const LinkInfo& link) {
+  met_a_peer_ = true;
+  if (!leads_to_guest(link) && !std::exchange(met_a_node_, true)) count_nodes();
+}
+
+void Reach::note_link_down(Time now, const LinkInfo& link, CloseReason why) {
+  if (leads_to_guest(link) || cut_off_) return;
+  last_link_was_silent_ = is_silence(why);
+  if (last_link_was_silent_) last_silence_ = now;
+  has_silent_nodes_ = has_silent_nodes_ || last_link_was_silent_;
+}
+
+void Reach::on_roles(LinkInfo& link, std::uint32_t roles) {
+  link.peer_reach = roles & reach_roles;
+  if (in_minority_ && (roles & wire::role_isolated) != 0) note_silent_node();
+}
+
+void Reach::update(Time now) {
+  if (std::exchange(counted_revision_, peer_.nodes.revision()) != peer_.nodes.revision()) {
+    count_nodes();
+    for (const LinkInfo& link : peer_.links.all())
+      if (in_minority_ && (link.peer_reach & wire::role_isolated) != 0) note_silent_node();
+  }
+  const bool has_neighbour = !peer_.membership.active().empty();
+  if (has_neighbour) neighbours_expected_until_ = Time{};
+  cut_off_ = last_link_was_silent_ && !has_neighbour;
+  isolated_until_ = peer_.membership.joined() && !lacks_majority() && !all_neighbours_say(wire::role_isolated)
+                        ? std::max(neighbours_expected_until_, guests_expected_until_)
+                        : never;
+  if (is_out_of_touch(now))
+    in_touch_since_ = never;
+  else if (in_touch_since_ == never && met_a_peer_ && peer_.bootstrapped())
+    in_touch_since_ = now;
+  tell_links(now);
+}
+
+// A guest takes its node's view for the overlay, so the node catches up before it withdraws its word.
+void Reach::tell_links(Time now) {
+  if ((peer_.self.flags & wire::flag_guest) != 0) return;
+  const std::uint32_t to_nodes = lacks_majority() ? reach_roles : 0;
+  const bool is_behind = is_out_of_touch(now) || (told_guests_ != 0 && !peer_.bootstrapped());
+  const std::uint32_t to_guests = isolated_until_ == never ? reach_roles
+                                  : is_behind              ? std::uint32_t{wire::role_out_of_touch}
+                                                           : 0;
+  const bool has_new_links = std::exchange(told_revision_, peer_.links.revision()) != peer_.links.revision();
+  if (to_nodes == told_nodes_ && to_guests == told_guests_ && (to_guests == 0 || !has_new_links)) return;
+  told_nodes_ = to_nodes;
+  told_guests_ = to_guests;
+  for (const LinkInfo& link : peer_.links.all()) {
+    const std::uint32_t roles = leads_to_guest(link) ? to_guests : to_nodes;
+    if (std::exchange(peer_.links.edit(link.id)->reach, roles) != roles)
+      peer_.membership.show_life(link.id, peer_.fx);
+  }
+}
+
+}  // namespace boato

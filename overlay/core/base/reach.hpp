@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+// Knows how much of its overlay this peer reaches, and tells the peers that depend on its view.
+//
+// A peer that is out of touch may have missed declarations, so it calls no name absent. One that is isolated
+// may also have subscribers beyond its reach, so it gives no receipt for an event that nobody has taken.
+//
+// Invariants: a peer that lacks a majority is both. A node passes on to other nodes only what its own
+// register shows, because two nodes would otherwise keep each other out of touch.
+#pragma once
+
+#include "overlay/effects/link_table.hpp"
+
+#include <cstdint>
+#include <vector>
+
+namespace boato {
+
+class PeerContext;
+struct NodeEntry;
+
+// A partition ends a link in one of these ways. A crashed process closes its links.
+[[nodiscard]] inline bool is_silence(CloseReason why) {
+  return why == CloseReason::dead || why == CloseReason::timeout || why == CloseReason::slow;
+}
+
+class Reach {
+ public:
+  explicit Reach(PeerContext& peer) : peer_{peer} {}
+
+  // Topics and events may exist that neither this peer nor its neighbours know of.
+  [[nodiscard]] bool is_out_of_touch(Time now) const;
+  // Since then the peer has had a current directory and a neighbour's view of the overlay. never: it has not.
+  [[nodiscard]] Time in_touch_since() const { return in_touch_since_; }
+  // Before this time the peer may be cut off from its overlay. The reference follows later changes.
+  [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
+  // The peer has no neighbour, and the last one has fallen silent. The reference follows later changes.
+  [[nodiscard]] const bool& cut_off() const { return cut_off_; }
+  // When a link to a node last ended by silence.
+  [[nodiscard]] Time last_silence() const { return last_silence_; }
+  [[nodiscard]] bool has_met_a_peer() const { return met_a_peer_; }
+  [[nodiscard]] bool expects_neighbours() const { return neighbours_expected_until_ != Time{}; }
+  // The nodes of which this peer must reach half, by rising id.
+  [[nodiscard]] std::vector<const NodeEntry*> counted_nodes() const;
+
+  // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
+  void expect_neighbours(Time now);
+  // A restarted node cannot dial its former guests. It counts as isolated until they have had time to return.
+  void expect_guests(Time now);
+  void note_link_up(const LinkInfo& link);
+  void note_link_down(Time now, const LinkInfo& link, CloseReason why);
+  // A node may still run behind a partition.
+  void note_silent_node() { has_silent_nodes_ = true; }
+  // The other end of the link has sent these wire::LinkRoles.
+  void on_roles(LinkInfo& link, std::uint32_t roles);
+  // Call it after each step.
+  void update(Time now);
+
+  bool doubts_majority = false;  // MajorityCheck sets it.
+
+ private:
+  void count_nodes();
+  [[nodiscard]] bool lacks_majority() const;
+  [[nodiscard]] bool expects_nodes(Time now) const;
+  [[nodiscard]] bool all_neighbours_say(std::uint32_t role) const;
+  void tell_links(Time now);
+
+  PeerContext& peer_;
+  std::uint64_t counted_revision_ = 0;              // of the register
+  std::uint64_t told_revision_ = 0;                 // of the link table
+  std::uint32_t told_guests_ = 0, told_nodes_ = 0;  // wire::LinkRoles
+  bool in_minority_ = false, has_silent_nodes_ = false;
+  bool may_be_minority_ = false;  // It is one if the stopped nodes have started again.
+  bool is_unfounded_ = false;     // No storage node in the register is admitted yet.
+  bool met_a_peer_ = false, met_a_node_ = false;
+  bool last_link_was_silent_ = false, cut_off_ = false;
+  Time neighbours_expected_until_{}, guests_expected_until_{}, isolated_until_{};
+  Time last_silence_ = never, in_touch_since_ = never;
+};
+
+}  // namespace boato

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/fleet/majority_check.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <vector>
+
+namespace boato {
+namespace {
+
+// The links that one partition breaks end within this time of each other.
+constexpr Duration silences_related_within = std::chrono::seconds{30};
+constexpr Duration majority_probes_every = std::chrono::seconds{5};
+// Among many nodes, so many links stand for a majority. The register judges a side that is larger.
+constexpr std::size_t majority_links_max = 8;
+
+}  // namespace
+
+void MajorityCheck::on_silence(Time now) {
+  if ((peer_.self.flags & wire::flag_guest) != 0) return;
+  while (!silences_.empty() && silences_.front() < now - silences_related_within) silences_.pop_front();
+  silences_.push_back(now);
+  const auto remaining = std::ranges::count_if(
+      peer_.links.all(), [](const LinkInfo& link) { return (link.flags & wire::flag_guest) == 0; });
+  peer_.reach.doubts_majority = peer_.reach.doubts_majority || std::ssize(silences_) >= remaining;
+  review(now);
+}
+
+// The register of a new node, or the one from a data folder, lists nodes as up that it has never reached.
+void MajorityCheck::on_nodes_changed(Time now) {
+  if (!has_had_majority_ && peer_.self.role == NodeRole::storage) peer_.reach.doubts_majority = true;
+  review(now);
+}
+
+void MajorityCheck::review(Time now) {
+  if (!peer_.reach.doubts_majority) return;
+  std::size_t counted = 0, reached = 0;
+  std::vector<const NodeEntry*> unreached;
+  for (const NodeEntry* node : peer_.reach.counted_nodes()) {
+    ++counted;
+    if (node->id == peer_.self.id || peer_.links.find(node->id))
+      ++reached;
+    else if (node->up() && !node->addresses.empty())
+      unreached.push_back(node);
+  }
+  const bool has_majority = reached >= std::min((counted + 1) / 2, majority_links_max);
+  has_had_majority_ = has_had_majority_ || (has_majority && counted > 2);
+  peer_.reach.doubts_majority = !has_majority && !unreached.empty();
+  if (!peer_.reach.doubts_majority || now < probe_at_) return;
+  probe_at_ = now + majority_probes_every;
+  // Each peer begins behind its own place, so that the probes of many peers spread.
+  std::ranges::rotate(unreached, std::ranges::upper_bound(unreached, peer_.self.id, {}, &NodeEntry::id));
+  unreached.resize(std::min(unreached.size(), majority_links_max));
+  for (const NodeEntry* node : unreached) watch_.probe(now, *node);
+}
+
+}  // namespace boato
