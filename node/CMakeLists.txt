@@ -82,6 +82,7 @@ set(engine_sources
   engine/topics/handle_table.cpp
   engine/topics/history_feeds.cpp
   engine/topics/last_value_feeds.cpp
+  engine/topics/late_events.cpp
   engine/topics/local_topics.cpp
   engine/topics/member_waiter.cpp
   engine/topics/prefix_mover.cpp

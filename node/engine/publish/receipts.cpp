@@ -31,11 +31,11 @@ void SeqSet::add(Seq first, Seq last) {
   }
 }
 
-bool SeqSet::holds(Seq seq) const {
-  if (seq.raw() <= upto_) return true;
+Seq SeqSet::run_end(Seq seq) const {
+  if (seq.raw() <= upto_) return Seq{upto_};
   const auto run =
       std::ranges::lower_bound(above_, seq.raw(), {}, &std::pair<std::uint64_t, std::uint64_t>::second);
-  return run != above_.end() && run->first <= seq.raw();
+  return Seq{run != above_.end() && run->first <= seq.raw() ? run->second : 0};
 }
 
 void PlaceBook::add(const OrderedNotice& ordered) {
@@ -123,7 +123,29 @@ std::optional<Result<Receipt>> ReceiptBook::answer(Seq seq, std::uint32_t copies
 
 void ReceiptBook::on_taken(const TakenNotice& taken) {
   std::lock_guard lock{mutex_};
-  note_taken(taken);
+  TakenNotice own = taken;
+  own.last = std::min(own.last, Seq{handed_over_.raw() - 1});
+  if (own.first <= own.last) note_taken(own);
+}
+
+Seq ReceiptBook::hand_over() {
+  std::lock_guard lock{mutex_};
+  handed_over_ = Seq{1};
+  for (Seq answered;
+       (answered = std::max(stored_.run_end(handed_over_), alone_.run_end(handed_over_))) > Seq{};)
+    handed_over_ = next(answered);
+  return handed_over_;
+}
+
+void ReceiptBook::take_back() {
+  std::lock_guard lock{mutex_};
+  handed_over_ = Seq{UINT64_MAX};
+}
+
+void ReceiptBook::on_copy_taken(Seq seq, std::uint32_t holders) {
+  std::lock_guard lock{mutex_};
+  resent_.add(seq, seq);
+  note_taken({{}, seq, seq, holders, 0});
 }
 
 void ReceiptBook::note_taken(const TakenNotice& taken) {

@@ -25,7 +25,9 @@ namespace boato {
 class SeqSet {
  public:
   void add(Seq first, Seq last);
-  [[nodiscard]] bool holds(Seq seq) const;
+  [[nodiscard]] bool holds(Seq seq) const { return seq.raw() <= upto_ || run_end(seq) > Seq{}; }
+  // The last number of the run that holds `seq`, or 0.
+  [[nodiscard]] Seq run_end(Seq seq) const;
   [[nodiscard]] Seq frontier() const { return Seq{upto_}; }
   [[nodiscard]] std::size_t runs() const { return above_.size(); }
 
@@ -71,12 +73,18 @@ class ReceiptBook {
   void on_resent(Seq last);
   // The event `again` is `seq` once more: its receipt counts for both.
   void follow(Seq seq, Seq again, const PeerId& recipient);
+  // Another topic takes over. From the returned number on, only on_copy_taken() gives receipts, until
+  // take_back().
+  [[nodiscard]] Seq hand_over();
+  void take_back();
   // Too few replicas are reachable. Nothing: enough are again.
   void set_minority(std::optional<Error> why);
   // Events up to `last` that have no receipt get this error. They may still be delivered.
   void stop_waiting(Seq last, Error why);
   void close(const std::string& reason = "the peer was closed");
 
+  // Any thread. So many other peers hold the copy of this event.
+  void on_copy_taken(Seq seq, std::uint32_t holders);
   // Any thread. Target::any has chosen this member for the event.
   void note_recipient(Seq seq, const PeerId& recipient);
   // Any thread. Why events would get no place at this moment; nothing: they would.
@@ -111,7 +119,7 @@ class ReceiptBook {
   SeqSet alone_;               // there was nobody else to take these; guarded by mutex_, as all below
   std::vector<SeqSet> taken_;  // [k - 1]: by at least k others
   SeqSet stored_, on_all_replicas_, resent_;
-  Seq in_outbox_;
+  Seq in_outbox_, handed_over_{UINT64_MAX};
   PlaceBook places_;
   std::multimap<std::uint64_t, Pending> callbacks_;  // by seq
   std::map<Seq, Seq> again_;                         // the event that each repeats

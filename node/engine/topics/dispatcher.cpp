@@ -441,6 +441,7 @@ SharedBatch* Dispatcher::share_batch(const EventRef& bytes, const Route& route, 
   SharedBatch* batch = common_.home->lend(bytes, route.name, hops);
   if (batch->named && !has_wildcard(*route.name)) mark_deleted_topics(*batch);
   mark_restored_copies(core_, route.tag, *batch);
+  if (batch->named && has_wildcard(*route.name)) mark_copies_of_implicit_events(core_, route.tag, *batch);
   if (!batch->aimed) return batch;
   batch->elsewhere.resize(batch->events.size());
   for (std::uint32_t i = 0; i < batch->events.size(); ++i)

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/topics/prefix_mover.hpp"
 
+#include "overlay/membership/directory.hpp"
 #include "overlay/membership/domains.hpp"
 #include "overlay/peer_core.hpp"
 
@@ -16,7 +17,13 @@ void PrefixMover::move_handles(Time now) {
     const std::string carrier_name = carrier->name;
     if (!handles_.find(tag) && handles_.open(now, handle->name, std::nullopt, handle->peer))
       subscriptions_.ensure_route(tag, carrier_name);
-    handles_.supersede(handle, handles_.find(tag) ? handles_.acquire(tag, handle->name) : nullptr);
+    auto successor = handles_.find(tag) ? handles_.acquire(tag, handle->name) : nullptr;
+    const TopicRecord* shadowed = core_.domains().shadowed(handle->name);
+    if (const TopicRecord* prefix = core_.directory().find(tag);
+        successor && prefix && !prefix->replicas.empty() && shadowed && shadowed->tag == handle->tag &&
+        !late_.is_moving(handle->tag))
+      late_.begin(*handle, successor, *prefix);
+    handles_.supersede(handle, std::move(successor));
   }
 }
 

@@ -5,6 +5,7 @@
 // because a publisher that does not know the prefix topic yet still sends there.
 #pragma once
 
+#include "node/engine/topics/late_events.hpp"
 #include "node/engine/topics/subscription_table.hpp"
 
 namespace boato {
@@ -16,6 +17,8 @@ class PrefixMover {
 
   // Gives a successor to every handle whose name has another carrier now.
   void move_handles(Time now);
+  // Call it in every turn.
+  void advance() { late_.advance(); }
   // Attaches the feed of one name to the implicit topic that a prefix topic shadows, if there is one.
   void follow_shadowed(Time now, Feed& feed);
   void leave_shadowed(Time now, Feed& feed);
@@ -24,6 +27,7 @@ class PrefixMover {
   PeerCore& core_;
   HandleTable& handles_;
   SubscriptionTable& subscriptions_;
+  LateEvents late_{core_, handles_};
 };
 
 }  // namespace boato

@@ -14,5 +14,8 @@ struct SharedBatch;
 
 // Fills `batch.restored` on a device.
 void mark_restored_copies(const PeerCore& core, TopicTag topic, SharedBatch& batch);
+// Also marks the copies that LateEvents has put into a prefix topic, because a plain subscription gets the
+// originals. In a uniform or totally ordered topic it must get every event.
+void mark_copies_of_implicit_events(const PeerCore& core, TopicTag topic, SharedBatch& batch);
 
 }  // namespace boato
