@@ -36,6 +36,9 @@ class EngineSite {
     pass(std::chrono::seconds{10});
     return device;
   }
+  [[nodiscard]] std::uint32_t parent_of(std::uint32_t leaf) {
+    return world_.peers().index_of(world_.peer(leaf).core().links().parent()->peer);
+  }
   // These peers reach only each other until the next call. An empty list ends the partition.
   void cut_off(const std::vector<std::uint32_t>& peers) {
     Conditions& network = world_.network().conditions();

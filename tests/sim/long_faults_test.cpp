@@ -92,16 +92,19 @@ TEST(ProgramWorld, APublisherThatIsCutOffBeyondTheRetentionGetsAnswers) {
   EXPECT_TRUE(report.good()) << to_text(report);
 }
 
-// A leaf subscribes and publishes during a partition. Its events are ordered before its subscription starts.
-TEST(ProgramWorld, ALateStartSkipsNoOwnEventInSilence) {
-  constexpr std::uint64_t seed = 107;
-  SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = 9};
+// Long worlds with programs and devices that have found a fault.
+class SavedProgramWorld : public testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(SavedProgramWorld, BreaksNoRule) {
+  const std::uint64_t seed = GetParam();
+  SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = seed < 1000 ? 9U : 12U};
   options.devices = true;
   const Report report = play_programs(with_programs(swarm_scenario(seed, options), seed), {.seed = seed});
 
-  EXPECT_EQ(std::ranges::count(report.violations, "missed", &Violation::rule), 0) << to_text(report);
+  EXPECT_TRUE(report.good()) << to_text(report);
   EXPECT_GT(report.figures.get("deliveries"), 0);
 }
+INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorld, testing::Values(102, 107, 1087, 2042));
 
 TEST(ProgramWorld, ASeedReplaysExactly) {
   const Report first = play_program_world(2), second = play_program_world(2);
@@ -179,7 +182,8 @@ INSTANTIATE_TEST_SUITE_P(
                       640275, 641177, 641627, 642011, 643134, 643464, 644083, 645471, 645473, 700000, 700101,
                       702053, 710371, 710677, 710774, 646698, 647520, 710112, 710349, 720862, 721292, 721100,
                       721986, 721315, 722547, 722814, 722632, 723538, 724081, 724511, 724812, 724928, 725057,
-                      725060, 726019, 727263, 727429, 727753, 733187, 735135, 735222, 770168));
+                      725060, 726019, 727263, 727429, 727753, 733187, 735135, 735222, 770168, 9110014,
+                      9110019, 9120003));
 
 }  // namespace
 }  // namespace boato::sim

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // Scripted cases in which a peer is out of touch, and must not mistake that for a fact.
 #include "node/engine/api/key_value.hpp"
+#include "node/engine/api/machine_replica.hpp"
 #include "node/engine/api/name_calls.hpp"
 #include "node/engine/api/queue_opening.hpp"
+#include "node/engine/api/request.hpp"
 #include "tests/sim/engine_site.hpp"
 
 #include <gmock/gmock.h>
@@ -10,6 +12,7 @@
 namespace boato::sim {
 namespace {
 
+using std::chrono::milliseconds;
 using std::chrono::minutes;
 using std::chrono::seconds;
 using testing::ElementsAre;
@@ -144,6 +147,61 @@ INSTANTIATE_TEST_SUITE_P(Clocks, OfflineBoot,
                                           testing::Values(Commands::in_memory, Commands::on_disk),
                                           testing::Values(false), testing::Values(-24, 24)));
 
+// The subscriber, whether the topic has a total order, and whether the subscription is a new durable one.
+class OfflineReader : public TrueAnswers,
+                      public testing::WithParamInterface<std::tuple<Subscriber, bool, bool>> {};
+
+TEST_P(OfflineReader, StartsNoEarlierThanItHasAsked) {
+  const auto [subscriber, is_ordered, is_durable] = GetParam();
+  const std::uint32_t device =
+      subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+  const auto topic = open(0, "t", is_ordered ? ordered : on_disk);
+  subscribe(device, "t");
+  publish(topic, "old", 3);
+  site.pass(seconds{5});
+  site.crash(device);
+  publish(topic, "unseen", 3);
+  publish(topic, "newest");
+  restart_cut_off(device);
+  const Heard& heard =
+      subscribe(device, "t",
+                is_durable ? SubscribeOptions{.durable = "d"} : SubscribeOptions{.from = Start::events(1)});
+  site.pass(seconds{30});
+  reconnect();
+  publish(topic, "new");
+  site.pass(seconds{10});
+
+  EXPECT_EQ(heard.events,
+            is_durable ? std::vector<std::string>{"new"} : (std::vector<std::string>{"newest", "new"}));
+}
+INSTANTIATE_TEST_SUITE_P(Kinds, OfflineReader,
+                         testing::Combine(testing::Values(Subscriber::leaf, Subscriber::node,
+                                                          Subscriber::replica),
+                                          testing::Bool(), testing::Bool()));
+
+TEST_F(TrueAnswers, ARestartedMinorityCallsNoNameAbsentThatItHasMissed) {
+  site.crash(0);
+  site.pass(seconds{5});
+  ASSERT_TRUE(open(1, "t", on_disk));
+  site.crash(1);
+  site.crash(2);
+  site.lifecycle().start(0);
+  const std::uint32_t leaf = site.add_device(true);
+  site.pass(seconds{30});
+
+  for (const std::uint32_t peer : {0U, leaf})
+    EXPECT_EQ(site.await(peer, find_name_call(site.peer(peer), "t", within)).error().code, Errc::no_quorum);
+}
+
+TEST_F(TrueAnswers, AParentThatHasNotNoticedItsCutDeniesNoNameToItsLeaf) {
+  const std::uint32_t leaf = site.add_device(true);
+  const std::uint32_t parent = site.parent_of(leaf), other = (parent + 1) % 3;
+  site.cut_off({parent, leaf});
+  ASSERT_TRUE(open(other, "t", Contract{.order = Order::causal}));
+
+  EXPECT_NE(site.await(leaf, find_name_call(site.peer(leaf), "t", within)).error().code, Errc::no_such);
+}
+
 TEST_F(TrueAnswers, ASecondSubscriptionGetsNothingThatTheFirstStillCatchesUpOn) {
   const std::uint32_t device = site.add_device(false);
   const auto topic = open(0, "t", on_disk);
@@ -206,6 +264,153 @@ TEST_F(TrueAnswers, OnlyAnAnswerMakesANameAbsent) {
   reconnect();
   for (const std::uint32_t peer : {leaf, node})
     EXPECT_THAT(errors(peer), testing::Each(Errc::no_such)) << peer;
+}
+
+TEST_F(TrueAnswers, ANodeWhosePeersHaveFrozenNeverCallsANameAbsent) {
+  site.lifecycle().pause(1);
+  site.lifecycle().pause(2);
+
+  for (int attempt = 0; attempt < 60; ++attempt) {
+    const auto found = site.await(0, find_name_call(site.peer(0), "t", milliseconds{500}));
+    ASSERT_NE(found.error().code, Errc::no_such) << attempt;
+    site.pass(milliseconds{250});
+  }
+}
+
+// The parameter says whether the newcomer is a leaf.
+class BesideACutOffNode : public TrueAnswers, public testing::WithParamInterface<bool> {};
+
+TEST_P(BesideACutOffNode, ANewcomerCallsNoNameAbsent) {
+  site.lifecycle().pause(1);
+  site.lifecycle().pause(2);
+  site.pass(seconds{30});
+  const std::uint32_t device = site.add_device(GetParam());
+  site.pass(seconds{30});
+  const auto error = [&] {
+    return site.await(device, find_name_call(site.peer(device), "t", within)).error().code;
+  };
+
+  EXPECT_EQ(error(), Errc::no_quorum);
+  site.lifecycle().resume(1);
+  site.lifecycle().resume(2);
+  site.pass(minutes{2});
+  EXPECT_EQ(error(), Errc::no_such);
+}
+INSTANTIATE_TEST_SUITE_P(Kinds, BesideACutOffNode, testing::Bool());
+
+TEST_F(TrueAnswers, ARestartedLeafGetsNothingOldFromItsOwnOutbox) {
+  const std::uint32_t device = site.add_device(true);
+  ASSERT_TRUE(open(0, "t", on_disk));
+  const auto accept = [&](const std::string& text) {
+    const auto topic = open(device, "t");
+    ASSERT_TRUE(topic);
+    ASSERT_TRUE(site.receipt(TopicAccess::publish(*topic, bytes(text), {.receipt = ReceiptLevel::accepted})));
+  };
+  accept("online");
+  site.pass(seconds{5});
+  site.cut_off({device});
+  accept("before the restart");
+  restart_cut_off(device);
+  accept("before the call");
+  const Heard& local = subscribe(device, "t");
+  site.pass(seconds{5});
+  accept("new");
+  reconnect();
+
+  EXPECT_THAT(local.events, ElementsAre("new"));
+  EXPECT_THAT(local.gaps, IsEmpty());
+}
+
+TEST_F(TrueAnswers, AnEventGetsTheContractOfAPrefixTopicThatItsPublisherLearnsLate) {
+  const std::uint32_t device = site.add_device(false);
+  const Heard &by_name = subscribe(1, "dev/1"), &by_pattern = subscribe(2, "dev/+");
+  const auto topic = open(device, "dev/1");
+  site.pass(seconds{5});
+  publish(topic, "early");
+  site.pass(seconds{5});
+  site.cut_off({device});
+  ASSERT_TRUE(open(0, "dev/#", on_disk));
+  site.pass(seconds{5});
+  const auto late = TopicAccess::publish(*topic, bytes("late"), {});
+  site.pass(seconds{30});
+  reconnect();
+  const auto receipt = site.receipt(late);
+  publish(topic, "new");
+  const Heard& history = subscribe(0, "dev/1", {.from = Start::beginning()});
+  site.pass(seconds{10});
+
+  ASSERT_TRUE(receipt) << receipt.error().detail;
+  EXPECT_THAT(history.events, ElementsAre("late", "new"));
+  EXPECT_THAT(by_name.events, ElementsAre("early", "late", "new"));
+  EXPECT_THAT(by_pattern.events, ElementsAre("early", "late", "new"));
+}
+
+TEST_F(TrueAnswers, AMachineWithTheDefaultContractGainsAReplicaAfterItsOperationsHaveExpired) {
+  struct Word {
+    std::string text;
+    int snapshots = 0;
+    std::shared_ptr<MachineReplica> replica;
+    Subscription subscription;
+  };
+  std::array<Word, 3> words;
+  const auto start = [&](std::uint32_t peer) {
+    Word& word = words.at(peer);
+    Machine::Options options;
+    options.apply = [&word](const Event& event) { return word.text += event.text(); };
+    options.snapshot = [&word] { return ++word.snapshots, word.text; };
+    options.restore = [&word](std::string_view state) { word.text = state; };
+    word.replica = std::make_shared<MachineReplica>(std::move(options), site.peer(peer));
+    word.replica->begin(*site.await(peer, word.replica->open_topic(site.peer(peer), "word", within)));
+    word.subscription = std::move(*site.await(peer, word.replica->subscribe(site.peer(peer), true)));
+    site.pass(seconds{5});
+  };
+  start(0);
+  start(1);
+  for (const char* letter : {"a", "b", "c"}) {
+    ASSERT_TRUE(words[0].replica->send(bytes(letter), {}, {}, nullptr));
+    site.pass(minutes{6});
+  }
+  site.pass(minutes{10});
+  start(2);
+  ASSERT_TRUE(words[2].replica->send(bytes("d"), {}, {}, nullptr));
+  site.pass(seconds{5});
+
+  for (const Word& word : words) EXPECT_EQ(word.text, "abcd");
+  EXPECT_EQ(words[0].snapshots + words[1].snapshots, 1);
+}
+
+class Requests : public TrueAnswers {
+ protected:
+  Requests() {
+    const auto echo = [](Request request) { std::ignore = request.reply(request.event().payload()); };
+    responder_ = std::move(*site.await(1, respond_call(site.peer(1), "echo", echo, {}, {})));
+  }
+  std::optional<Errc> error_at(std::uint32_t peer) {
+    std::optional<Result<void>> end;
+    const auto on_end = [&end](const Result<void>& result) { end = result; };
+    EXPECT_TRUE(start_request(
+        site.peer(peer), "echo", bytes("x"), {.within = within}, [](const Event&) {}, on_end));
+    site.await([&] { return end.has_value(); });
+    return end.value().has_value() ? std::nullopt : std::optional{end->error().code};
+  }
+
+ private:
+  Subscription responder_;
+};
+
+TEST_F(Requests, ALeafFindsTheResponderAgainAfterItsCopyOfTheRecordHasExpired) {
+  const std::uint32_t leaf = site.add_device(true);
+  for (int attempt = 0; attempt < 30; ++attempt) {
+    ASSERT_EQ(error_at(leaf), std::nullopt) << attempt;
+    site.pass(seconds{20});
+  }
+}
+
+TEST_F(Requests, ANodeThatIsCutOffDoesNotDenyTheResponders) {
+  site.cut_off({0});
+  site.pass(seconds{30});
+
+  EXPECT_EQ(error_at(0), Errc::no_quorum);
 }
 
 TEST_F(TrueAnswers, OneFrozenNodeDoesNotHoldUpANewName) {
@@ -304,12 +509,26 @@ TEST_P(SlowClock, CostsALeafAtMostTheFirstEventAndSaysSo) {
   site.pass(seconds{10});
 
   EXPECT_EQ(at_node.events.size(), 5U);
-  // A leaf cannot ask the publisher, and an age below the retention may be true.
-  const std::size_t doubted = GetParam() == 60 ? 1 : 0;
+  // A leaf cannot ask the publisher, and an age below a day may be true.
+  const std::size_t doubted = GetParam() < 86'400 ? 1 : 0;
   EXPECT_EQ(at_leaf.events.size(), 5U - doubted);
   EXPECT_EQ(at_leaf.gaps.size(), doubted);
 }
-INSTANTIATE_TEST_SUITE_P(Seconds, SlowClock, testing::Values(60, 86'400));
+INSTANTIATE_TEST_SUITE_P(Seconds, SlowClock, testing::Values(60, 3600, 172'800));
+
+TEST_F(TrueAnswers, APublisherWithASlowClockIsAskedAgainOnceItHasBegun) {
+  const std::uint32_t early = site.add_device(false), late = site.add_device(false);
+  site.lifecycle().skew_clock(1, minutes{2}, 0);
+  const Heard &beside = subscribe(late, "t"), &heard = subscribe(1, "t");
+  publish(open(early, "t"), "first");
+  site.pass(milliseconds{200});
+  publish(open(late, "t"), "second");
+  site.pass(seconds{10});
+
+  EXPECT_THAT(heard.events, testing::UnorderedElementsAreArray(beside.events));
+  EXPECT_EQ(heard.events.size(), 2U);
+  EXPECT_THAT(heard.gaps, IsEmpty());
+}
 
 class ShortCaches : public TrueAnswers {
  protected:

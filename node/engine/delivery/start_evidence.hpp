@@ -19,10 +19,10 @@ struct StartEvidence {
   };
 
   std::map<StreamTag, Bounds> streams;
-  std::uint64_t number = 0;    // The sequence numbers up to here are older than the call.
-  bool is_complete = false;    // A stream that is not listed had not begun.
-  std::uint64_t revision = 0;  // It rises with each answer.
-  std::set<PeerId> awaited;    // Events of these publishers wait for the evidence.
+  std::optional<std::uint64_t> number;  // The sequence numbers up to here are older than the call.
+  bool is_complete = false;             // A stream that is not listed had not begun.
+  std::uint64_t revision = 0;           // It rises with each answer.
+  std::set<PeerId> awaited;             // Events of these publishers wait for the evidence.
 
   // Null: it is too early to say.
   [[nodiscard]] std::optional<Bounds> of(StreamTag stream) const {

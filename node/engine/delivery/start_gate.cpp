@@ -17,6 +17,7 @@ constexpr std::size_t gate_bytes_max = std::size_t{4} << 20, gate_item_bytes = 1
 // A busy topic always has events in transit, and asking about them would cost every subscriber a round trip.
 constexpr Duration in_transit_for = std::chrono::milliseconds{250};
 constexpr Duration clock_lead_max = std::chrono::seconds{1}, pace_shown_after = std::chrono::seconds{1};
+constexpr Duration cached_age_max = std::chrono::hours{25};
 constexpr Duration gate_wait_told_after = std::chrono::seconds{2};
 // Repair finds an old stream within seconds. Fetching all of a long history takes longer.
 constexpr Duration gate_opens_after = std::chrono::minutes{1},
@@ -41,6 +42,13 @@ StartGate::StartGate(const Self& self, const TopicRecord& record, Time called_at
 
 // Nothing repairs an unreliable topic, so it brings no old event.
 void StartGate::reset(const TopicRecord& record) {
+  // In a uniform or totally ordered topic, the publishers send the held events again, and in another order.
+  if (wire::is_decided(record.contract) && !held_.empty()) {
+    held_.clear();
+    waiting_.clear();
+    held_bytes_ = 0;
+    owes_gap_ = true;
+  }
   topic_ = record.id;
   has_replicas_ = !record.replicas.empty();
   retention_ = wire::retention_in_caches(record.contract);
@@ -62,6 +70,10 @@ std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, co
   const Duration age{static_cast<Duration::rep>(clock.wall_us() - time_us)};
   const bool seems_old = age > clock.now() - called_at_ + (is_live ? in_transit_for : Duration{0});
   if ((is_live || !has_replicas_) && !seems_old && age >= -clock_lead_max) return StartEvidence::Bounds{};
+  // The outbox sends the events of earlier processes, which have all ended before the call.
+  if (stream.publisher == self_.id && stream.incarnation < self_.incarnation &&
+      (self_.flags & wire::flag_outbox) != 0)
+    return StartEvidence::Bounds{Seq{UINT64_MAX}, Seq{UINT64_MAX}, true};
   auto bounds = bounds_of(stream);
   if (!bounds || has_replicas_ || bounds->is_first_hand || !seems_old) return bounds;
   // The linked members may have been cut off from the publisher too, so they cannot show that an event is
@@ -73,10 +85,11 @@ std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, co
   return bounds;
 }
 
-// No cache keeps an event for much longer than the retention. Old events come in a burst, so their ages
-// differ, while the live events of a publisher whose clock is behind all seem equally old.
+// No cache keeps an event for longer than a day, even that of a publisher that is cut off. Old events come in
+// a burst, so their ages differ, while the live events of a publisher whose clock is behind all seem equally
+// old.
 bool StartGate::has_slow_clock(const StreamKey& stream, Time arrived, Duration age) {
-  if (age > retention_ + gate_opens_after) return true;
+  if (age > cached_age_max) return true;
   Pace& pace = paces_.try_emplace(stream, Pace{arrived, age}).first->second;
   if (std::chrono::abs(age - pace.age) > pace_shown_after / 2) pace = {arrived, age};
   return arrived - pace.since >= pace_shown_after;
@@ -126,16 +139,19 @@ std::optional<GapNotice> StartGate::admit(Time now, const GapNotice& gap, const 
   const StreamKey stream{gap.publisher, gap.incarnation};
   const bool must_wait = is_behind_held(stream);
   if (!must_wait && (opened_.contains(stream) || (!gap.by_number && gap.publisher == PeerId{}))) return gap;
-  std::optional<Seq> old;
-  if (gap.by_number && evidence_ && evidence_->is_complete) old = Seq{evidence_->number};
-  if (const auto bounds = gap.by_number ? std::nullopt : bounds_of(stream)) old = bounds->least;
+  std::optional<StartEvidence::Bounds> old = gap.by_number ? std::nullopt : bounds_of(stream);
+  if (gap.by_number && evidence_ && evidence_->is_complete)
+    old = {Seq{evidence_->number.value_or(0)}, evidence_->number ? Seq{*evidence_->number} : gap.last};
   if (must_wait || !old) {
     hold(now, stream, {gap, from});
     return std::nullopt;
   }
-  if (gap.last <= *old) return std::nullopt;
+  // A subscription would fetch the events of a numbered gap from the log, whatever their age.
+  const Seq skipped = has_replicas_ && gap.reason != GapReason::not_for_you ? old->most : old->least;
+  owes_gap_ = owes_gap_ || std::max(gap.first, next(old->least)) <= std::min(gap.last, skipped);
+  if (gap.last <= skipped) return std::nullopt;
   GapNotice rest = gap;
-  rest.first = std::max(gap.first, next(*old));
+  rest.first = std::max(gap.first, next(skipped));
   return rest;
 }
 

@@ -86,6 +86,10 @@ bool StartSurvey::advance(Time now, const Key& key, Survey& survey, const TopicR
   const bool dials = now - survey.began_at < survey_members_link_within;
   for (const PeerId& peer : witnesses_of(record, *survey.evidence, dials)) {
     Witness& witness = survey.witnesses[peer];
+    // An earlier answer may be older than the publisher's first event.
+    if (survey.evidence->awaited.contains(peer) && !record.replicas.has(peer) &&
+        !std::exchange(witness.is_awaited, true))
+      witness = {.margin = witness.margin, .awaited_since = now, .is_awaited = true};
     // Release 0.4.0 does not answer, and a subscription must not wait for its upgrade.
     const LinkInfo* link = core_.links().find(peer);
     const bool counts = witness.has_answered || (link && (link->flags & wire::flag_ranks) == 0);
@@ -131,7 +135,7 @@ void StartSurvey::answer(Time now, const DirectMessage& question, const Echo& ec
   queue::Writer out{body};
   out.numbers(true, echo.called_at, echo.asked_at);
   out.duration(echo.margin);
-  out.numbers(past.is_intact_replica, past.number);
+  out.numbers(past.is_intact_replica, past.number.has_value(), past.number.value_or(0));
   for (const PastPosition& position : past.streams)
     out.numbers(position.stream.raw(), position.least.raw(), position.most.raw() - position.least.raw());
   core_.send_direct(now, question.from, question.topic, wire::Service::starts, body);
@@ -140,6 +144,7 @@ void StartSurvey::answer(Time now, const DirectMessage& question, const Echo& ec
 bool StartSurvey::on_answer(Time now, const DirectMessage& message, const Echo& echo, queue::Reader& in) {
   constexpr std::uint64_t seq_max = std::uint64_t{1} << 62;
   const bool is_intact_replica = in.flag();
+  const bool has_number = in.flag();
   const std::uint64_t number = in.at_most(seq_max);
   std::vector<PastPosition> positions;
   while (in.ok() && in.left() > 0) {
@@ -152,11 +157,15 @@ bool StartSurvey::on_answer(Time now, const DirectMessage& message, const Echo& 
   const TopicRecord* record = core_.directory().find(message.topic);
   if (survey == surveys_.end() || !record) return true;
   const auto asked = survey->second.witnesses.find(message.from);
-  if (asked == survey->second.witnesses.end() || asked->second.has_answered) return true;
+  if (asked == survey->second.witnesses.end() || asked->second.has_answered ||
+      time_of_ticks(echo.asked_at) < asked->second.awaited_since)
+    return true;
   Witness& witness = asked->second;
   due_ = now;
   if (time_of_ticks(echo.asked_at) < now - echo.margin) {
-    if (echo.margin == witness.margin) witness = {4 * witness.margin, now};
+    if (echo.margin != witness.margin) return true;
+    witness.margin *= 4;
+    witness.ask_at = now;
     return true;
   }
   const bool is_replica = record->replicas.has(message.from);
@@ -169,7 +178,7 @@ bool StartSurvey::on_answer(Time now, const DirectMessage& message, const Echo& 
     if (!knows_all) position.most = position.least;
     merge_position(evidence, position, is_first_hand);
   }
-  if (knows_all) evidence.number = std::max(evidence.number, number);
+  if (knows_all && has_number) evidence.number = std::max(evidence.number.value_or(0), number);
   ++evidence.revision;
   return true;
 }

@@ -43,7 +43,8 @@ class StartSurvey {
   struct Witness {
     Duration margin{0};
     Time ask_at{}, dial_at{};
-    bool has_answered = false;
+    Time awaited_since = Time::min();  // Only answers to later questions count.
+    bool is_awaited = false, has_answered = false;
   };
   struct Survey {
     std::shared_ptr<StartEvidence> evidence;
