@@ -45,8 +45,7 @@ class ReplicaLinks {
     for (const PeerId& peer : set_.voters()) {
       if (peer == self_ || links_.find(peer)) continue;
       const wire::AddressList addresses = find(peer);
-      // A replica without an address may be reachable through a relay.
-      fx.dial({.peer = peer, .addresses = addresses, .relayable = addresses.empty()});
+      if (!addresses.empty()) fx.dial({peer, addresses});
     }
     if (reachable() >= set_.quorum()) {
       below_since_ = never;

@@ -13,6 +13,7 @@
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/past/memory_reads.hpp"
 #include "overlay/past/reading.hpp"
+#include "overlay/roster/member_dial.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 #include "overlay/stream/have_codec.hpp"
 
@@ -385,6 +386,12 @@ void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   const bool redials = r.links.next_deadline() <= now;
   r.links.on_deadline(
       now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
+  // A replica without an address may be reachable through a relay.
+  if (redials && r.links.reachable() < r.set.quorum())
+    for (const PeerId& replica : r.set.voters())
+      if (const MemberRecord* member = topic.members().find(replica);
+          member && member->addresses().empty() && replica != peer_.self.id && !peer_.links.find(replica))
+        peer_.fx.dial(dial_member(*member));
   constexpr Duration leaf_redials_every = std::chrono::minutes{1};
   // Thousands of topics can miss the same replica. Those that have a quorum take turns to dial it.
   if (redials && r.links.next_deadline() != never && r.links.reachable() >= r.set.quorum())
