@@ -117,11 +117,6 @@ StreamTag PeerContext::stream_tag(const TopicId& topic, const StreamKey& stream)
   return wire::stream_tag(*self.crypto, topic, stream.publisher, stream.incarnation);
 }
 
-bool PeerContext::bootstrapped() const {
-  const bool knows_no_peer = links.without_leaves() == 0 && !reach.expects_neighbours();
-  return membership.joined() && (directory.compared() || knows_no_peer);
-}
-
 bool PeerContext::is_offline(Time now) const {
   return (self.flags & (wire::flag_leaf | wire::flag_outbox)) != 0 && !membership.joined() &&
          now >= (offline_from_ == Time{} ? started + bootstrap_timeout() : offline_from_);

@@ -67,8 +67,7 @@ class PeerContext {
   }
   [[nodiscard]] StreamTag stream_tag(const TopicId& topic, const StreamKey& stream) const;
 
-  // The peer has joined and has compared its directory with a neighbour, or it knows of no other peer.
-  [[nodiscard]] bool bootstrapped() const;
+  [[nodiscard]] bool bootstrapped() const { return reach.bootstrapped(); }
   // How long to wait for bootstrapped(). It is longer when other peers exist, since thousands may be joining.
   [[nodiscard]] Duration bootstrap_timeout() const;
   // A device that has no neighbour works with what it remembers.
@@ -94,7 +93,7 @@ class PeerContext {
   Reconciler reconciler;
   AccessTable access{config.access, self};
   NodeRegister nodes{config.fleet, self};
-  Reach reach{*this};
+  Reach reach{{config, self, fx, links, membership, directory, nodes}};
   std::set<TopicTag> replicas_opened;  // until LocalReplicas takes them
   std::set<TopicTag> unopened;         // replicas that wait for ReplicaOpener
   WatchList watches;                   // of a leaf

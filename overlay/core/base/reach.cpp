@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/base/reach.hpp"
 
-#include "overlay/core/base/peer_context.hpp"
-
 #include <algorithm>
 #include <utility>
 
@@ -30,6 +28,11 @@ std::vector<const NodeEntry*> defining_nodes(const NodeRegister& nodes) {
 }
 
 }  // namespace
+
+bool Reach::bootstrapped() const {
+  const bool knows_no_peer = peer_.links.without_leaves() == 0 && neighbours_expected_until_ == Time{};
+  return peer_.membership.joined() && (peer_.directory.compared() || knows_no_peer);
+}
 
 std::vector<const NodeEntry*> Reach::counted_nodes() const {
   std::vector<const NodeEntry*> counted = defining_nodes(peer_.nodes);
@@ -121,7 +124,7 @@ void Reach::update(Time now) {
                         : never;
   if (is_out_of_touch(now))
     in_touch_since_ = never;
-  else if (in_touch_since_ == never && met_a_peer_ && peer_.bootstrapped())
+  else if (in_touch_since_ == never && met_a_peer_ && bootstrapped())
     in_touch_since_ = now;
   tell_links(now);
 }
@@ -130,7 +133,7 @@ void Reach::update(Time now) {
 void Reach::tell_links(Time now) {
   if ((peer_.self.flags & wire::flag_guest) != 0) return;
   const std::uint32_t to_nodes = lacks_majority() ? reach_roles : 0;
-  const bool is_behind = is_out_of_touch(now) || (told_guests_ != 0 && !peer_.bootstrapped());
+  const bool is_behind = is_out_of_touch(now) || (told_guests_ != 0 && !bootstrapped());
   const std::uint32_t to_guests = isolated_until_ == never ? reach_roles
                                   : is_behind              ? std::uint32_t{wire::role_out_of_touch}
                                                            : 0;

@@ -8,15 +8,19 @@
 // register shows, because two nodes would otherwise keep each other out of touch.
 #pragma once
 
+#include "overlay/core/base/core_config.hpp"
+#include "overlay/effects/close_reason.hpp"
+#include "overlay/effects/effects.hpp"
 #include "overlay/effects/link_table.hpp"
+#include "overlay/effects/self.hpp"
+#include "overlay/fleet/node_register.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/membership/membership.hpp"
 
 #include <cstdint>
 #include <vector>
 
 namespace boato {
-
-class PeerContext;
-struct NodeEntry;
 
 // A partition ends a link in one of these ways. A crashed process closes its links.
 [[nodiscard]] inline bool is_silence(CloseReason why) {
@@ -25,8 +29,19 @@ struct NodeEntry;
 
 class Reach {
  public:
-  explicit Reach(PeerContext& peer) : peer_{peer} {}
+  struct Peer {
+    const CoreConfig& config;
+    const Self& self;
+    Effects& fx;
+    LinkTable& links;
+    Membership& membership;
+    const Directory& directory;
+    const NodeRegister& nodes;
+  };
+  explicit Reach(const Peer& peer) : peer_{peer} {}
 
+  // The peer has joined and has compared its directory with a neighbour, or it knows of no other peer.
+  [[nodiscard]] bool bootstrapped() const;
   // Topics and events may exist that neither this peer nor its neighbours know of.
   [[nodiscard]] bool is_out_of_touch(Time now) const;
   // Since then the peer has had a current directory and a neighbour's view of the overlay. never: it has not.
@@ -38,7 +53,6 @@ class Reach {
   // When a link to a node last ended by silence.
   [[nodiscard]] Time last_silence() const { return last_silence_; }
   [[nodiscard]] bool has_met_a_peer() const { return met_a_peer_; }
-  [[nodiscard]] bool expects_neighbours() const { return neighbours_expected_until_ != Time{}; }
   // The nodes of which this peer must reach half, by rising id.
   [[nodiscard]] std::vector<const NodeEntry*> counted_nodes() const;
 
@@ -64,7 +78,7 @@ class Reach {
   [[nodiscard]] bool all_neighbours_say(std::uint32_t role) const;
   void tell_links(Time now);
 
-  PeerContext& peer_;
+  const Peer peer_;
   std::uint64_t counted_revision_ = 0;              // of the register
   std::uint64_t told_revision_ = 0;                 // of the link table
   std::uint32_t told_guests_ = 0, told_nodes_ = 0;  // wire::LinkRoles
