@@ -15,7 +15,15 @@ TotalOrder::~TotalOrder() {
 
 TotalOrder::Queue& TotalOrder::queue_of(StreamIndex stream) {
   if (stream.raw() >= queues_.size()) queues_.resize(std::size_t{stream.raw()} + 1);
-  return queues_[stream.raw()];
+  Queue& q = queues_[stream.raw()];
+  if (std::exchange(q.is_new, false) && !retired_.empty()) {
+    const auto earlier =
+        std::ranges::find(retired_, (*streams_)[stream].tag(), &std::pair<StreamTag, Seq>::first);
+    if (earlier == retired_.end()) return q;
+    q.done = earlier->second;
+    retired_.erase(earlier);
+  }
+  return q;
 }
 
 void TotalOrder::drop_front(Queue& q) {
@@ -135,6 +143,9 @@ void TotalOrder::forget(StreamIndex stream) {
   Queue& q = queues_[stream.raw()];
   while (!q.held.empty()) drop_front(q);
   if (q.listed) std::erase(waiting_, stream);
+  constexpr std::size_t retired_max = 256;
+  if (next_ != 0 && q.done > Seq{}) retired_.emplace_back((*streams_)[stream].tag(), q.done);
+  if (retired_.size() > retired_max) retired_.erase(retired_.begin());
   q = Queue{};
   if (recall_ && recall_->stream == stream) recall_.reset();
 }
@@ -182,6 +193,7 @@ void TotalOrder::end() {
     q.listed = false;
   }
   waiting_.clear();
+  retired_.clear();
   runs_.clear();
   refused_.clear();
   old_.reset();

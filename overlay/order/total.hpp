@@ -136,6 +136,7 @@ class TotalOrder {
     Seq doubted;      // Events up to here counted as lost before they had numbers.
     Ring<Held> held;  // by rising number; disjoint
     bool listed = false;
+    bool is_new = true;
     // Events up to here were published before this member began. One that gets its number later is still
     // owed.
     Seq before;
@@ -189,7 +190,9 @@ class TotalOrder {
   Outlet outlet_;
   HoldBudget* budget_;
   const StreamSet* streams_;
-  std::vector<Queue> queues_;         // by stream index
+  std::vector<Queue> queues_;  // by stream index
+  // How far the newest retired streams were delivered. A new log may number their events again.
+  std::vector<std::pair<StreamTag, Seq>> retired_;
   std::vector<StreamIndex> waiting_;  // those that hold something
   Ring<NumberedRun> runs_;            // by number
   std::vector<NumberedRun> refused_;  // those whose place has not come, or whose stream is not known here
