@@ -59,11 +59,13 @@ void Reach::count_nodes() {
   if (std::exchange(in_minority_, 2 * up < std::ssize(counted)) && !in_minority_) has_silent_nodes_ = false;
 }
 
-// Nodes that have met only each other may all wait for a seed in an overlay that exists.
+// Nodes that have met only each other may all wait for a seed in an overlay that exists. A peer without seeds
+// waits for nobody, and a lookup waits for its answer.
 bool Reach::lacks_majority() const {
   const auto is_isolated = [](const LinkInfo& link) { return (link.peer_reach & wire::role_isolated) != 0; };
   return doubts_majority || (in_minority_ && has_silent_nodes_) ||
          (is_unfounded_ && peer_.membership.has_seeds() &&
+          std::ranges::none_of(peer_.links.all(), &LinkInfo::seedless) &&
           (peer_.membership.awaits_seed() || std::ranges::any_of(peer_.links.all(), is_isolated)));
 }
 

@@ -160,7 +160,7 @@ void RegisterGossip::pull_next(Time now) {
     differing_.erase(at);
     const LinkInfo* info = peer_.links.find(link);
     if (info && digest != peer_.nodes.digest()) return pull(now, link, 0);
-    if (info) on_informed(*info);
+    if (info) peer_.membership.on_nodes_heard(info->peer);
   }
 }
 

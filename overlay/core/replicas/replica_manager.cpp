@@ -386,8 +386,8 @@ void ReplicaManager::on_deadline(Time now, TopicState& topic) {
   const bool redials = r.links.next_deadline() <= now;
   r.links.on_deadline(
       now, [&](const PeerId& replica) { return peer_.addresses_of(topic, replica); }, peer_.fx);
-  // A replica without an address may be reachable through a relay.
-  if (redials && r.links.reachable() < r.set.quorum())
+  // A leaf has no mesh that would link it to a replica without an address. A relay may reach that one.
+  if (redials && peer_.self.is_leaf() && r.links.reachable() < r.set.quorum())
     for (const PeerId& replica : r.set.voters())
       if (const MemberRecord* member = topic.members().find(replica);
           member && member->addresses().empty() && replica != peer_.self.id && !peer_.links.find(replica))
