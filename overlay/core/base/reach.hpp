@@ -5,7 +5,8 @@
 // may also have subscribers beyond its reach, so it gives no receipt for an event that nobody has taken.
 //
 // Invariants: a peer that lacks a majority is both. A node passes on to other nodes only what its own
-// register shows, because two nodes would otherwise keep each other out of touch.
+// register shows, because two nodes would otherwise keep each other out of touch. The exception is an overlay
+// of joining nodes only, where a node also relays what its neighbours report.
 #pragma once
 
 #include "overlay/core/base/core_config.hpp"

@@ -123,8 +123,8 @@ void EventOracle::check_start(const Subscribed& reading, std::uint64_t index, co
                        " ms before the call");
 }
 
-// "The replicas cannot date an event that was stored just before the call, or after they have restarted, have
-// dropped it from their caches, or the subscriber's clock has jumped."
+// "The replicas cannot date an event that was stored just before the call. They also cannot date one after
+// their own restart, after it has left their caches, or after the subscriber's clock has jumped."
 bool EventOracle::is_of_unknown_age(const Subscribed& reading, Time told_at, const Gap& gap) const {
   const Duration wait = told_at - reading.called_at, margin = std::chrono::seconds{5} + wait / 25;
   const auto is_recent = [&](const Published& published) {
