@@ -43,23 +43,27 @@ EngineSettings share_limits(PeerCommon& common, EngineSettings settings, const S
 struct Engine::Effects {
   Engine& engine;
   const Time& now = engine.now_;
-  LocalServices& services = *engine.services_;
   EngineObserver& observer = *engine.observer_;
+
+  [[nodiscard]] LocalServices& informed() const {
+    engine.has_news_ = true;
+    return *engine.services_;
+  }
 
   void on_send(LinkId link, Flow flow, Bytes envelope, EventRef body) const {
     engine.network_->send(now, link, flow, envelope, std::move(body));
   }
-  void on_deliver(Delivery&& delivery) const { services.on_delivery(std::move(delivery)); }
-  void on_gap(const GapNotice& gap) const { services.on_gap(gap); }
+  void on_deliver(Delivery&& delivery) const { informed().on_delivery(std::move(delivery)); }
+  void on_gap(const GapNotice& gap) const { informed().on_gap(gap); }
   void on_notice(TopicNotice&& notice) const {
     observer.on_notice(now, notice);
-    services.on_notice(now, std::move(notice));
+    informed().on_notice(now, std::move(notice));
   }
   void on_taken(const TakenNotice& taken) const {
     if (taken.holders == 0) engine.report_.unstored += taken.last.raw() - taken.first.raw() + 1;
-    services.topics().on_acknowledged(taken);
+    informed().topics().on_acknowledged(taken);
   }
-  void on_ordered(const OrderedNotice& ordered) const { services.on_ordered(now, ordered); }
+  void on_ordered(const OrderedNotice& ordered) const { informed().on_ordered(now, ordered); }
   void on_persist(Persist&& batch) const { engine.store_->persist(std::move(batch)); }
   void on_read(const ReadWish& wish) const { engine.store_->read(wish); }
   void on_dial(const DialWish& wish) const {
@@ -102,8 +106,8 @@ void Engine::connect(NetworkPort& network, StorePort& store, EngineObserver& obs
   queues().set_observer(observer);
 }
 
-void Engine::turn() {
-  if (has_closed()) return;
+bool Engine::turn() {
+  if (has_closed()) return false;
   BOATO_CHECK(network_ != nullptr && !has_ended_ && !std::exchange(in_turn_, true));
   read_clock();
   again_ = false;
@@ -113,7 +117,8 @@ void Engine::turn() {
       std::exchange(links_seen_, revision) != revision)
     common_->has_older_replicas = has_older_replicas(core_->nodes(), core_->links());
   route_direct();
-  if (topics().process_pending(now_)) carry_out();
+  has_news_ = topics().process_pending(now_);
+  if (has_news_) carry_out();
   observer_->step(now_);
   if (services_->step(now_)) again_ = true;
   carry_out();
@@ -132,6 +137,7 @@ void Engine::turn() {
   if (again_ || (common_->is_leaf && core_->has_effects()) || core_->has_direct() ||
       queues().next_deadline() <= now_)
     common_->waker->wake();
+  return again_ || has_news_;
 }
 
 Time Engine::next_deadline() const {

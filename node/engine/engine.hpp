@@ -48,8 +48,9 @@ class Engine {
   void connect(NetworkPort& network, StorePort& store, EngineObserver& observer);
 
   // Runs whatever has work or a due deadline. Call it after the waker's tasks, after input from the network
-  // or the store, and at next_deadline().
-  void turn();
+  // or the store, and at next_deadline(). True: a late step may have left work for an earlier one, which a
+  // further turn would finish sooner.
+  bool turn();
   [[nodiscard]] Time next_deadline() const;
   // Executes the core's effects until there are none. A turn does so too.
   void carry_out();
@@ -95,7 +96,8 @@ class Engine {
   StorePort* store_ = nullptr;
   EngineObserver* observer_ = nullptr;
   Time now_ = common_->clock->now();
-  bool again_ = false;  // There is more to do without new input.
+  bool again_ = false;     // There is more to do without new input.
+  bool has_news_ = false;  // The services have acted or got input since their first step of this turn.
   bool in_turn_ = false, has_ended_ = false;
   std::size_t links_seen_ = 0;  // the revision that PeerCommon::has_older_replicas reflects
 

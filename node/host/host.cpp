@@ -109,7 +109,6 @@ void Host::run() {
   note_joined();
   const auto turns = [this] {
     turn();
-    turn();  // the end of a turn can leave work for its earlier steps
     return !engine_->has_closed();
   };
   // An executor is the application's code. It may need a lock that the publishing thread holds.
@@ -125,7 +124,7 @@ void Host::run() {
 void Host::turn() {
   if (engine_->has_closed()) return;
   own_.follow_wall_clock(monotonic_now());
-  engine_->turn();
+  if (engine_->turn()) engine_->turn();
   note_joined();
   arm();
 }
