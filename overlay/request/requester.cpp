@@ -55,9 +55,15 @@ void Requester::advance(Time now, Open& open) {
   if (!single || open.attempts.empty()) send_to_responders(now, open);
   const bool placed = single && !open.attempts.empty();
   if (!placed && open.round == 0) begin_round(now, open);
-  const bool surveyed = open.topic->survey.complete(open.round);
-  if (open.attempts.empty() && open.busy.empty() && surveyed)
-    return finish(open, result_when_exhausted(now, open));
+  ResponderSurvey& survey = open.topic->survey;
+  if (open.attempts.empty() && open.busy.empty() && survey.complete(open.round)) {
+    // Only the failure of a dial shows that a responder is unreachable.
+    if (open.answers > 0 || open.failure || std::exchange(open.awaits_dials, true) ||
+        !survey.await_open_dials())
+      return finish(open, result_when_exhausted(now, open));
+    begin_round(now, open);
+  }
+  const bool surveyed = survey.complete(open.round);
   if (placed || surveyed)
     waiting_.erase(id);
   else

@@ -77,6 +77,7 @@ class Requester {
     std::vector<std::string> served_groups{};
     std::size_t answers = 0;
     std::optional<Error> failure{};
+    bool awaits_dials = false;
   };
 
   void begin_round(Time now, Open& open);

@@ -35,6 +35,13 @@ void ResponderSurvey::refresh(Time now) {
   if (round_ == 0 || now >= round_at_ + survey_refresh_every) begin_round(now);
 }
 
+bool ResponderSurvey::await_open_dials() {
+  bool found = false;
+  for (auto& [id, candidate] : candidates_)
+    if (candidate.dialling && std::exchange(candidate.unreachable, false)) found = true;
+  return found;
+}
+
 std::vector<ResponderSurvey::Match> ResponderSurvey::matching(Time now, std::string_view name) const {
   std::vector<Match> matches;
   for (const auto& [id, candidate] : candidates_) {

@@ -41,6 +41,9 @@ class ResponderSurvey {
   // Begins a round if the last one is old, so that new responders get their share.
   void refresh(Time now);
   [[nodiscard]] bool complete(std::uint64_t round) const { return completed_ >= round; }
+  // A round may have completed while a dial was still open. Later rounds then wait for such dials. Returns
+  // false if there is none.
+  bool await_open_dials();
   [[nodiscard]] bool running() const { return completed_ < round_; }
   // False during the first moments. The first peer to answer would otherwise get every guest's request.
   [[nodiscard]] bool may_choose(Time now) const { return completed_ > 0 || now >= choose_from_; }
