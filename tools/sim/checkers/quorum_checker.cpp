@@ -60,6 +60,8 @@ void QuorumChecker::on_delivery(const SimPeer& peer, const Delivery& delivery) {
   const SimTopic* topic = cluster_.topics.find(delivery.topic);
   const TopicRecord* record = is_uniform_topic(topic) ? peer.core().directory().find(topic->tag) : nullptr;
   if (!record) return;
+  if (record->configuration() == 0)
+    founders_.try_emplace(topic->index, record->replicas.voters().begin(), record->replicas.voters().end());
   const auto [stream, range] = events_of(delivery);
   // An event stays safe when the replicas change before a slow member delivers it.
   Seq& safe = safe_upto_[{topic->index, stream}];
@@ -155,6 +157,14 @@ bool QuorumChecker::needs_absent_replica(const SimTopic& topic, const TopicRecor
   return running < record.replicas.size() && intact < record.replicas.quorum();
 }
 
+// A replica in memory that has restarted begins empty, as a replacement does.
+bool QuorumChecker::is_new_replica(const SimTopic& topic, const PeerId& voter) const {
+  const auto founders = founders_.find(topic.index);
+  const SimPeer* peer = cluster_.peers.find_running(voter);
+  return founders == founders_.end() || std::ranges::count(founders->second, voter) == 0 ||
+         (peer && peer->process().start > 1);
+}
+
 void QuorumChecker::check_progress() const {
   constexpr Duration stalled_after = std::chrono::seconds{60};
   for (const SimTopic& topic : cluster_.topics) {
@@ -177,7 +187,8 @@ void QuorumChecker::excuse_topics_without_quorum() {
       ghost_.undecided(topic.tag);
     if (record && record->contract.durability == Durability::memory && record->configuration() > 0)
       for (const PeerId& voter : record->replicas.voters())
-        ghost_.new_replica(topic.ghost_index, cluster_.peers.index_of(voter));
+        if (is_new_replica(topic, voter))
+          ghost_.new_replica(topic.ghost_index, cluster_.peers.index_of(voter));
     if (!record || !wire::is_decided(record->contract)) continue;
     if (too_few_voters_run(topic, *record) || stuck_in_growth(topic, *record)) ghost_.undecided(topic.tag);
   }

@@ -39,6 +39,7 @@ class QuorumChecker {
   void note_memory_loss(const SimPeer& peer, const SimTopic& topic, const TopicRecord& record);
   [[nodiscard]] bool too_few_voters_run(const SimTopic& topic, const TopicRecord& record) const;
   [[nodiscard]] bool needs_absent_replica(const SimTopic& topic, const TopicRecord& record) const;
+  [[nodiscard]] bool is_new_replica(const SimTopic& topic, const PeerId& voter) const;
   [[nodiscard]] bool stuck_in_growth(const SimTopic& topic, const TopicRecord& record) const;
 
   const Cluster& cluster_;
@@ -48,6 +49,8 @@ class QuorumChecker {
   std::map<std::tuple<std::uint32_t, PeerId, StreamKey>, Seq> held_at_end_;
   // How far a quorum held a stream of a topic when a member delivered it.
   std::map<std::pair<std::uint32_t, StreamKey>, Seq> safe_upto_;
+  // The first voters of each uniform topic.
+  std::map<std::uint32_t, std::vector<PeerId>> founders_;
   // For each topic in memory, the voters that have recently lost their state.
   std::map<std::uint32_t, std::vector<PeerId>> lost_state_;
 };

@@ -89,16 +89,22 @@ bool Ghost::is_excused(const Session& session, const NumberJudge::Event& e) cons
   const Time published = stream.events[e.seq - 1].at;
   // "No quorum, in a uniform or totally ordered topic: delivery stops." "A history reader waits for a quorum
   // of disks without a limit." Any other subscriber "waits for a missing event while an unreachable peer may
-  // hold it", which a running publisher rules out for the events since the faults.
+  // hold it", which a running publisher rules out for the events since the faults. A causal event also waits
+  // for the events of other streams.
   const auto lacks_old_event = [&] {
     const auto index = static_cast<std::uint32_t>(&session - sessions_.data());
-    for (std::uint64_t seq = 1; seq <= e.seq && stream.events[seq - 1].at < *long_faults_end_; ++seq)
-      if (!got(index, {e.stream, seq})) return true;
+    for (std::uint32_t other = 0; other < streams_.size(); ++other) {
+      if (other != e.stream && !(topic.causal() && topics_[streams_[other].topic].order == topic.order))
+        continue;
+      const auto& events = streams_[other].events;
+      for (std::uint64_t seq = 1; seq <= events.size() && events[seq - 1].at <= published; ++seq)
+        if (events[seq - 1].at < *long_faults_end_ && !got(index, {other, seq})) return true;
+    }
     return false;
   };
   if (long_faults_end_ && topic.undecided &&
-      (wire::is_decided(topic.contract) || topic.causal() || session.reader != ReaderId{} ||
-       stream.ended != never || lacks_old_event()))
+      (wire::is_decided(topic.contract) || session.reader != ReaderId{} || stream.ended != never ||
+       lacks_old_event()))
     return verdicts_.excuse("no_quorum");
   if (reported == never) return false;
   const Duration age = std::min(reported + drift, *long_faults_end_ + reunion) - published;
