@@ -24,7 +24,7 @@ class SubscriptionTap final : public Tap, public std::enable_shared_from_this<Su
     static_cast<void>(Queue::set_limits(subscription, limits.window, limits.count));
   }
   void set_paused(bool paused) override {
-    paused_ = paused;
+    ++changes_;
     paused ? subscription.pause() : resume_in_order(UINT64_MAX);
   }
 
@@ -36,18 +36,18 @@ class SubscriptionTap final : public Tap, public std::enable_shared_from_this<Su
   // A pause gives messages back. Later ones that are still on their way would overtake them, so the tap
   // waits for those too. If their number rises, they are for other consumers.
   void resume_in_order(std::uint64_t coming_before) {
-    peer_.loop().spawn(peer_.info(queue_),
-                       [weak = weak_from_this(), coming_before](const Result<QueueInfo>& info) {
-                         const auto self = weak.lock();
-                         if (!self || self->paused_) return;
-                         const bool waits = info && info->coming > 0 && info->coming <= coming_before;
-                         waits ? self->resume_in_order(info->coming) : self->subscription.resume();
-                       });
+    peer_.loop().spawn(peer_.info(queue_), [weak = weak_from_this(), coming_before,
+                                            asked_at = changes_](const Result<QueueInfo>& info) {
+      const auto self = weak.lock();
+      if (!self || self->changes_ != asked_at) return;
+      const bool waits = info && info->coming > 0 && info->coming <= coming_before;
+      waits ? self->resume_in_order(info->coming) : self->subscription.resume();
+    });
   }
 
   AsyncPeer& peer_;
   Queue queue_;
-  bool paused_ = false;
+  std::uint64_t changes_ = 0;  // An answer from before a pause does not count what that pause has given back.
 };
 
 bool was_removed(const Queue& queue) {
