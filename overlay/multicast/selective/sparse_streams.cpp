@@ -71,7 +71,8 @@ void SparseStreams::forget(StreamIndex stream) {
 void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
   for (const wire::StreamNews& item : news.streams) {
     if (item.publisher == context_.self.id || item.upto == Seq{}) continue;
-    if (reveals_orphans(item)) orphans_revealed_at_ = now;
+    // Events that exist before the start are not owed to this member.
+    if (participation_.started() && reveals_orphans(item)) orphans_revealed_at_ = now;
     const auto stream = find_or_add(now, {item.publisher, item.incarnation});
     if (!stream) {
       keep_early(item);
