@@ -128,6 +128,7 @@ target_sources(boato PRIVATE
   interest/summary_reference.cpp
   interest/syntax_error.cpp
   interest/values.cpp
+  stream/arrival_spans.cpp
   stream/checkpoint_assembler.cpp
   stream/checkpoint_driver.cpp
   stream/event_cache.cpp

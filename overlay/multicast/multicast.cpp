@@ -94,6 +94,11 @@ void Multicast::send_earlier(Time now, const EventRef& batch, Effects& fx) {
   caster_.forward(now, make_duty(context_, batch), context_.self.id, fx);
 }
 
+void Multicast::set_kept(const KeptStreams* kept) {
+  context_.kept = kept;
+  if (kept) context_.cache.remember_arrivals(context_.slot);
+}
+
 void Multicast::set_retention(Duration retention) {
   context_.retention = retention;
   context_.cache.retain(context_.slot, retention, context_.slabs);

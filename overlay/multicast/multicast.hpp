@@ -48,7 +48,7 @@ class Multicast {
   void set_entry(Time now, std::optional<LinkId> entry, Effects& fx);
   void set_retention(Duration retention);
   void set_age_limit(Duration limit) { context_.retain_for = limit; }
-  void set_kept(const KeptStreams* kept) { context_.kept = kept; }
+  void set_kept(const KeptStreams* kept);
   void set_gate(BatchIntake::Gate gate) { intake_.set_gate(std::move(gate)); }
   void set_left_to_replica(Puller::LeftToReplica test) { puller_.set_left_to_replica(std::move(test)); }
   void set_memory(VouchServer::ReadMemory read) { vouch_server_.set_memory(std::move(read)); }

@@ -106,7 +106,15 @@ void EventCache::remove(std::uint64_t number) {
   Shelf& shelf = topics_[batch.topic.raw()].shelves[batch.stream.raw()];
   shelf.numbers.erase(place_of(shelf, number));
   if (shelf.numbers.empty()) shelf.crooked = false;
-  all_since_ = std::max(all_since_, batch.at + Duration{1});
+  release(batch);
+}
+
+void EventCache::release(CachedBatch& batch) {
+  Topic& topic = topics_[batch.topic.raw()];
+  if (topic.remembers_arrivals)
+    topic.shelves[batch.stream.raw()].earlier.add({batch.first, batch.last, batch.at, batch.at});
+  else
+    topic.all_since = std::max(topic.all_since, batch.at + Duration{1});
   bytes_ -= batch.bytes.size();
   --live_;
   batch.bytes = EventRef{};
@@ -200,12 +208,9 @@ void EventCache::drop_needless(TopicSlot topic, StreamIndex stream, Seq upto) {
 void EventCache::forget(TopicSlot topic, StreamIndex stream) {
   if (!shelf_of(topic, stream)) return;
   Shelf& shelf = topics_[topic.raw()].shelves[stream.raw()];
-  for (std::size_t i = 0; i < shelf.numbers.size(); ++i) {
-    CachedBatch& batch = at(shelf.numbers[i]);
-    bytes_ -= batch.bytes.size();
-    --live_;
-    batch.bytes = EventRef{};
-  }
+  for (std::size_t i = 0; i < shelf.numbers.size(); ++i) release(at(shelf.numbers[i]));
+  Time& all_since = topics_[topic.raw()].all_since;
+  for (const ArrivalSpan& span : shelf.earlier.all()) all_since = std::max(all_since, span.to + Duration{1});
   shelf = Shelf{};
   trim();
 }
@@ -217,6 +222,7 @@ void EventCache::forget(TopicSlot topic) {
   t.shelves = std::vector<Shelf>{};
   t.retention = Duration{0};
   t.retained.reset();
+  t.remembers_arrivals = false;
 }
 
 void EventCache::on_deadline(Time now, Effects& fx) {

@@ -13,6 +13,7 @@
 #include "overlay/base/slab.hpp"
 #include "overlay/base/slab_rest.hpp"
 #include "overlay/effects/effects.hpp"
+#include "overlay/stream/arrival_spans.hpp"
 #include "overlay/stream/config.hpp"
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/batch.hpp"
@@ -92,8 +93,16 @@ class EventCache {
       if (entries_[i].topic == topic && !entries_[i].bytes.empty()) f(entries_[i]);
   }
 
-  // No batch that came at this time or later has left the cache.
-  [[nodiscard]] bool has_all_since(Time since) const { return all_since_ <= since; }
+  // From now on, the cache remembers when the topic's batches came, also after they have left.
+  void remember_arrivals(TopicSlot topic) { make_topic(topic).remembers_arrivals = true; }
+  [[nodiscard]] std::span<const ArrivalSpan> earlier_arrivals(TopicSlot topic, StreamIndex stream) const {
+    const Shelf* shelf = shelf_of(topic, stream);
+    return shelf ? shelf->earlier.all() : std::span<const ArrivalSpan>{};
+  }
+  // Each batch of the topic that came at this time or later is cached, or among the earlier arrivals.
+  [[nodiscard]] bool has_all_since(Time since, TopicSlot topic) const {
+    return topic.raw() >= topics_.size() || topics_[topic.raw()].all_since <= since;
+  }
 
   // The id of the batch that was put last, even if it is gone.
   [[nodiscard]] CacheId newest() const { return CacheId{first_ + entries_.size() - 1}; }
@@ -128,11 +137,14 @@ class EventCache {
   struct Shelf {                  // of one stream
     Ring<std::uint64_t> numbers;  // of its entries, by rising first event
     bool crooked = false;         // its batches overlap, so finding looks further back
+    ArrivalSpans earlier;
   };
   struct Topic {
     std::vector<Shelf> shelves;  // by stream index
     Duration retention{0};
     std::optional<SlabRest> retained;  // with a retention
+    Time all_since = Time::min();
+    bool remembers_arrivals = false;
   };
   [[nodiscard]] const CachedBatch& at(std::uint64_t number) const {
     return entries_[static_cast<std::size_t>(number - first_)];
@@ -147,6 +159,7 @@ class EventCache {
   [[nodiscard]] std::size_t first_reaching(const Shelf& shelf, Seq seq) const;
   [[nodiscard]] std::size_t place_of(const Shelf& shelf, std::uint64_t number) const;
   void remove(std::uint64_t number);
+  void release(CachedBatch& batch);
   void evict(std::uint64_t number);
   void age(Time now);
   void expire_retained(Time now);
@@ -159,7 +172,6 @@ class EventCache {
   Time ages_at_ = never;            // it does
   Time expires_at_ = never;         // the first retained ones
   std::vector<Topic> topics_;       // by topic slot
-  Time all_since_ = Time::min();
   std::size_t bytes_ = 0;
   std::size_t live_ = 0;
   std::uint64_t evicted_ = 0;

@@ -59,6 +59,18 @@ TEST(EventCache, FindsTheBatchThatHoldsANumber) {
   EXPECT_EQ(lab.cache.find(other_topic, stream, Seq{7}), nullptr);
 }
 
+TEST(EventCache, KnowsForEachTopicSinceWhenItHasAllArrivals) {
+  Lab lab;
+  lab.put(1, 1);
+  lab.cache.drop(lab.put(1, 1, Trust::verified, stream, other_topic));
+
+  EXPECT_TRUE(lab.cache.has_all_since(lab.now, topic));
+  EXPECT_FALSE(lab.cache.has_all_since(lab.now, other_topic));
+  lab.cache.forget(topic, stream);
+  EXPECT_FALSE(lab.cache.has_all_since(lab.now, topic));
+  EXPECT_TRUE(lab.cache.has_all_since(lab.now + minutes{1}, topic));
+}
+
 TEST(EventCache, GivesBatchesInStreamOrderWhateverOrderTheyCameIn) {
   Lab lab;
   for (std::uint64_t first : {9, 1, 5, 13}) lab.put(first, 4);
