@@ -133,7 +133,7 @@ Async<> EventSubscriber::poll() {
     if (!items) {
       const auto stored = co_await source.commit_ahead();
       if (!stored) stage_.log(process_, wanted_.label + " cannot commit: " + stored.error().detail);
-      if (!stored) co_await rest();
+      if (!stored) co_await (stage_.is_working() ? rest() : sleep(std::chrono::seconds{1}));
       continue;
     }
     for (const Item& item : *items) oracle_.on_item(*reading_, item);

@@ -124,7 +124,7 @@ void EventOracle::check_start(const Subscribed& reading, std::uint64_t index, co
 }
 
 // "The replicas cannot date an event that was stored just before the call. They also cannot date one after
-// their own restart, after it has left their caches, or after the subscriber's clock has jumped."
+// their own restart, after a wait of ten minutes, or after the subscriber's clock has jumped."
 bool EventOracle::is_of_unknown_age(const Subscribed& reading, Time told_at, const Gap& gap) const {
   const Duration wait = told_at - reading.called_at, margin = std::chrono::seconds{5} + wait / 25;
   const auto is_recent = [&](const Published& published) {
@@ -210,7 +210,11 @@ void EventOracle::check_end() {
     if (published.is_refused && published.is_delivered)
       stage_.violation("refused", name_of(event) + " is refused and delivered");
   }
+}
+
+void EventOracle::check_readings(bool commit_first) {
   for (const auto& [label, reading] : readings_) {
+    if (reading.may_skip != commit_first) continue;
     if (!stage_.is_up(reading.process) || (reading.may_skip && reading.process.start > 1)) continue;
     if (reading.ready_at.empty()) stage_.violation("resume", label + " never becomes ready");
     check_gaps(reading);

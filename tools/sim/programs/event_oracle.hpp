@@ -89,6 +89,8 @@ class EventOracle {
   void on_item(Subscribed& reading, const Item& item);
   void on_store_started() { store_starts_.push_back(stage_.now()); }
   void check_end();
+  // Judges the subscriptions with Commit::before, or all others.
+  void check_readings(bool commit_first);
 
  private:
   struct Published {

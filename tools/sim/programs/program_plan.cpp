@@ -12,7 +12,10 @@ ProgramPlan with_programs(Scenario scenario, std::uint64_t seed) {
   scenario.topics.clear();
   scenario.check_every = 256;
   scenario.few_streams = false;
-  scenario.quiet = ProgramPlan::working_after + std::chrono::seconds{240};
+  // A subscriber that commits before each event needs a round trip for each one of its backlog.
+  constexpr Duration::rep backlog_max = 1000;
+  scenario.quiet = ProgramPlan::working_after +
+                   std::max(ProgramPlan::settling_for, backlog_max * 3 * scenario.network.delay_max);
   scenario.stores = {0, std::min(scenario.peers, draw_one<std::uint32_t>(rng, {3, 3, 4, 5}))};
   scenario.expect = scenario.stores.count;
   std::erase_if(scenario.actions, [](const Action& action) {
@@ -20,6 +23,10 @@ ProgramPlan with_programs(Scenario scenario, std::uint64_t seed) {
            action.verb == Action::Verb::replay || action.verb == Action::Verb::durable ||
            action.verb == Action::Verb::probe;
   });
+  // A forged frame gets its honest sender banned, so that fault lasts until the ban ends.
+  for (const Action& action : scenario.actions)
+    if (action.verb == Action::Verb::forge)
+      scenario.duration = std::max(scenario.duration, action.at + AccessConfig{}.first_ban);
   Action& restart = scenario.actions.emplace_back();
   restart.verb = Action::Verb::restart;
   restart.at = scenario.duration;

@@ -21,9 +21,11 @@ class Cast {
   ProgramList program(PeerCommon& peer, ProcessId process);
   void check_end() {
     events_.check_end();
+    events_.check_readings(false);
     if (stage_.plan().has_workers) work_.check_end();
     machine_.check_end();
   }
+  void check_readers_that_commit_first() { events_.check_readings(true); }
 
  private:
   Stage stage_;
@@ -76,7 +78,8 @@ Report play_programs(const ProgramPlan& plan, const RunOptions& options) {
     };
     return std::make_unique<SimEngine>(targets, peer, rng, SimEngine::Setup{program});
   });
-  world.at(plan.healed() + plan.scenario.quiet, [&] { cast.check_end(); });
+  world.at(plan.settled(), [&] { cast.check_end(); });
+  world.at(plan.healed() + plan.scenario.quiet, [&] { cast.check_readers_that_commit_first(); });
   Report report = run.finish();
   const auto& counts = cast.stage().counts();
   report.notes.assign(counts.begin(), counts.end());
