@@ -605,14 +605,9 @@ std::optional<PastPositions> PeerCore::past_positions(Time now, TopicTag tag, co
   const Time least = asker == self().id ? parts().peer.started : Time::min();
   return positions_at(parts().peer, *topic, std::max(earliest, least), std::max(latest, least));
 }
-std::map<StreamTag, Seq> PeerCore::delivery_starts(TopicTag tag) const {
-  std::map<StreamTag, Seq> starts;
-  if (const TopicState* topic = parts().topics.find(tag))
-    topic->streams.each([&](StreamIndex index, const Stream& stream) {
-      const Seq start = topic->delivery.start_of(index);
-      if (start > Seq{}) starts.emplace(stream.tag(), start);
-    });
-  return starts;
+DeliveryStart PeerCore::delivery_start(TopicTag tag) const {
+  const TopicState* topic = parts().topics.find(tag);
+  return topic ? delivery_start_of(*topic) : DeliveryStart{};
 }
 void PeerCore::join_roster(Time now, TopicTag tag) {
   const Step core = step(now);

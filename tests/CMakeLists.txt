@@ -113,6 +113,7 @@ if(BOATO_BUILD_TESTS)
     stream/allocation_test.cpp
     stream/checkpoint_assembler_test.cpp
     stream/checkpoint_driver_test.cpp
+    stream/arrival_spans_test.cpp
     stream/event_cache_test.cpp
     stream/have_codec_test.cpp
     stream/range_set_test.cpp
@@ -171,6 +172,7 @@ if(BOATO_BUILD_TESTS)
     sim/reachability_test.cpp
     sim/scenario_test.cpp
     sim/true_answers_test.cpp
+    sim/true_starts_test.cpp
     sim/world_graph_test.cpp
     sim/world_test.cpp
     LINK boato_sim

@@ -170,7 +170,7 @@ void TotalOrder::begin(std::uint64_t number, std::uint64_t generation) {
     generation_ = generation;
     heard_ = true;
   }
-  next_ = number;
+  next_ = begun_at_ = number;
   first_ = true;
   may_miss_log_ = number == 1;
   subscribed_at_ = never;

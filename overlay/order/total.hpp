@@ -74,6 +74,8 @@ class TotalOrder {
   // that this member hears of is later, it may have missed a whole log, and gets a gap with a period.
   void expect_log(std::uint64_t generation_max, std::uint64_t since_us);
   [[nodiscard]] bool begun() const { return next_ != 0; }
+  // The highest number that begin() has left out.
+  [[nodiscard]] std::uint64_t skipped() const { return begun() ? std::min(begun_at_, next_) - 1 : 0; }
   void end();            // it takes none any more
   void follow_others();  // end(), and other voters number from here on: their log may be an older one
   // Any number of times, in any order.
@@ -197,6 +199,7 @@ class TotalOrder {
   Ring<NumberedRun> runs_;            // by number
   std::vector<NumberedRun> refused_;  // those whose place has not come, or whose stream is not known here
   std::uint64_t next_ = 0;            // the number that is due; 0: no events are taken
+  std::uint64_t begun_at_ = 0;
   std::uint64_t generation_ = 0;
   std::uint64_t notified_generation_ = 0, notified_at_ = 0;  // Of the last `renumbered`, and `next_` then.
   std::uint64_t newest_ = 0;                                 // see on_newest

@@ -39,6 +39,12 @@ class EngineSite {
   [[nodiscard]] std::uint32_t parent_of(std::uint32_t leaf) {
     return world_.peers().index_of(world_.peer(leaf).core().links().parent()->peer);
   }
+  [[nodiscard]] std::vector<std::uint32_t> replicas_of(std::string_view topic) {
+    std::vector<std::uint32_t> replicas;
+    for (const PeerId& voter : world_.peer(0).core().directory().find(topic)->replicas.voters())
+      replicas.push_back(world_.peers().index_of(voter));
+    return replicas;
+  }
   // These peers reach only each other until the next call. An empty list ends the partition.
   void cut_off(const std::vector<std::uint32_t>& peers) {
     Conditions& network = world_.network().conditions();

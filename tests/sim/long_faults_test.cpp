@@ -104,7 +104,14 @@ TEST_P(SavedProgramWorld, BreaksNoRule) {
   EXPECT_TRUE(report.good()) << to_text(report);
   EXPECT_GT(report.figures.get("deliveries"), 0);
 }
-INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorld, testing::Values(102, 107, 1087, 2042));
+INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorld,
+                         testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320));
+
+TEST(ProgramWorld, EventsFromBeforeASubscriptionCauseNoGapAfterAnAbsence) {
+  const SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = 12};
+  const Report report = play_programs(with_programs(swarm_scenario(4022, options), 4022), {.seed = 4022});
+  EXPECT_TRUE(report.good()) << to_text(report);
+}
 
 TEST(ProgramWorld, ASeedReplaysExactly) {
   const Report first = play_program_world(2), second = play_program_world(2);

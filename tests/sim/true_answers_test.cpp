@@ -1,183 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Scripted cases in which a peer is out of touch, and must not mistake that for a fact.
+// What lookups, writes and requests answer while a peer is out of touch.
+#include "tests/sim/true_answers.hpp"
+
 #include "node/engine/api/key_value.hpp"
 #include "node/engine/api/machine_replica.hpp"
-#include "node/engine/api/name_calls.hpp"
 #include "node/engine/api/queue_opening.hpp"
 #include "node/engine/api/request.hpp"
-#include "tests/sim/engine_site.hpp"
-
-#include <gmock/gmock.h>
 
 namespace boato::sim {
 namespace {
-
-using std::chrono::milliseconds;
-using std::chrono::minutes;
-using std::chrono::seconds;
-using testing::ElementsAre;
-using testing::IsEmpty;
-
-class TrueAnswers : public testing::Test {
- protected:
-  struct Heard {
-    std::vector<std::string> events, gaps, waits;
-    Subscription subscription;
-  };
-  static constexpr Duration within = seconds{20};
-  static inline const Contract on_disk{.durability = Durability::disk};
-  static inline const Contract ordered{.order = Order::total, .durability = Durability::disk};
-
-  explicit TrueAnswers(const CoreConfig& core = {}) : site{3, core} {}
-
-  Result<Topic> open(std::uint32_t peer, const std::string& name,
-                     const std::optional<Contract>& contract = {}) {
-    return site.await(peer, open_name_call(site.peer(peer), name, contract, within));
-  }
-  void publish(const Result<Topic>& topic, const std::string& text, int count = 1) {
-    ASSERT_TRUE(topic) << topic.error().detail;
-    for (int i = 0; i < count; ++i) {
-      const std::string key = std::to_string(i);
-      const auto receipt = site.receipt(TopicAccess::publish(*topic, bytes(text), {.key = key}));
-      ASSERT_TRUE(receipt) << receipt.error().detail;
-    }
-  }
-  Heard& subscribe(std::uint32_t peer, const std::string& pattern, const SubscribeOptions& options = {}) {
-    Heard& heard = heard_.emplace_back();
-    const auto handler = [&heard](const Item& item) {
-      if (const auto* event = std::get_if<Event>(&item)) heard.events.emplace_back(event->text());
-      if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
-      if (const auto* status = std::get_if<Status>(&item); status && status->kind == Status::Kind::lagging)
-        heard.waits.push_back(status->detail);
-    };
-    auto subscription = site.await(peer, subscribe_name_call(site.peer(peer), pattern, options, handler));
-    EXPECT_TRUE(subscription);
-    if (subscription) heard.subscription = std::move(*subscription);
-    return heard;
-  }
-  void restart_cut_off(std::uint32_t peer) {
-    site.crash(peer);
-    site.pass(seconds{5});
-    site.cut_off({peer});
-    site.lifecycle().start(peer);
-  }
-  void reconnect() {
-    site.cut_off({});
-    site.pass(minutes{2});
-  }
-  void pause_servers(bool paused) {
-    for (std::uint32_t server = 0; server < 3; ++server)
-      paused ? site.lifecycle().pause(server) : site.lifecycle().resume(server);
-  }
-
- private:
-  std::deque<Heard> heard_;
-
- protected:
-  EngineSite site;
-};
-
-enum class Subscriber : std::uint8_t { leaf, node, replica };
-enum class Commands : std::uint8_t { in_memory, on_disk, ordered, partitioned };
-
-// The subscriber, the topic, whether it uses a pattern, and how many hours its clock is off.
-class OfflineBoot : public TrueAnswers,
-                    public testing::WithParamInterface<std::tuple<Subscriber, Commands, bool, int>> {
- protected:
-  OfflineBoot() {
-    const auto [subscriber, commands, is_pattern, hours] = GetParam();
-    const std::uint32_t device =
-        subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
-    if (commands == Commands::partitioned)
-      EXPECT_TRUE(site.await(0, declare_partitions_call(site.peer(0), "site/commands", 2, on_disk, within)));
-    topic = open(0, "site/commands",
-                 commands == Commands::in_memory ? Contract{}
-                 : commands == Commands::ordered ? ordered
-                                                 : on_disk);
-    const std::string name = is_pattern ? "site/#" : "site/commands";
-    subscribe(1, name);
-    subscribe(device, name);
-    site.pass(seconds{10});
-    publish(topic, "old", 5);
-    site.pass(seconds{5});
-    site.crash(device);
-    publish(topic, "unseen", 2);
-    site.lifecycle().skew_clock(device, std::chrono::hours{hours}, 0);
-    restart_cut_off(device);
-    heard = &subscribe(device, name);
-    site.pass(seconds{15});
-  }
-
-  Result<Topic> topic{Errc::no_such};
-  Heard* heard = nullptr;
-};
-
-TEST_P(OfflineBoot, BringsNoOldCommandAndNoGap) {
-  reconnect();
-  publish(topic, "new");
-  site.pass(seconds{10});
-
-  EXPECT_THAT(heard->events, ElementsAre("new"));
-  // Only replicas can say that nothing was missed.
-  if (std::get<Commands>(GetParam()) != Commands::in_memory) EXPECT_THAT(heard->gaps, IsEmpty());
-}
-
-TEST_P(OfflineBoot, BringsTheCommandsSinceTheCallOrOneGap) {
-  publish(topic, "meanwhile");
-  reconnect();
-  publish(topic, "new");
-  site.pass(seconds{10});
-
-  if (heard->gaps.empty()) {
-    EXPECT_THAT(heard->events, ElementsAre("meanwhile", "new"));
-  } else {
-    EXPECT_THAT(heard->events, ElementsAre("new"));
-    EXPECT_THAT(heard->gaps, ElementsAre("late_start"));
-  }
-}
-
-INSTANTIATE_TEST_SUITE_P(Kinds, OfflineBoot,
-                         testing::Combine(testing::Values(Subscriber::leaf, Subscriber::node,
-                                                          Subscriber::replica),
-                                          testing::Values(Commands::in_memory, Commands::on_disk,
-                                                          Commands::ordered, Commands::partitioned),
-                                          testing::Bool(), testing::Values(0)));
-INSTANTIATE_TEST_SUITE_P(Clocks, OfflineBoot,
-                         testing::Combine(testing::Values(Subscriber::leaf),
-                                          testing::Values(Commands::in_memory, Commands::on_disk),
-                                          testing::Values(false), testing::Values(-24, 24)));
-
-// The subscriber, whether the topic has a total order, and whether the subscription is a new durable one.
-class OfflineReader : public TrueAnswers,
-                      public testing::WithParamInterface<std::tuple<Subscriber, bool, bool>> {};
-
-TEST_P(OfflineReader, StartsNoEarlierThanItHasAsked) {
-  const auto [subscriber, is_ordered, is_durable] = GetParam();
-  const std::uint32_t device =
-      subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
-  const auto topic = open(0, "t", is_ordered ? ordered : on_disk);
-  subscribe(device, "t");
-  publish(topic, "old", 3);
-  site.pass(seconds{5});
-  site.crash(device);
-  publish(topic, "unseen", 3);
-  publish(topic, "newest");
-  restart_cut_off(device);
-  const Heard& heard =
-      subscribe(device, "t",
-                is_durable ? SubscribeOptions{.durable = "d"} : SubscribeOptions{.from = Start::events(1)});
-  site.pass(seconds{30});
-  reconnect();
-  publish(topic, "new");
-  site.pass(seconds{10});
-
-  EXPECT_EQ(heard.events,
-            is_durable ? std::vector<std::string>{"new"} : (std::vector<std::string>{"newest", "new"}));
-}
-INSTANTIATE_TEST_SUITE_P(Kinds, OfflineReader,
-                         testing::Combine(testing::Values(Subscriber::leaf, Subscriber::node,
-                                                          Subscriber::replica),
-                                          testing::Bool(), testing::Bool()));
 
 TEST_F(TrueAnswers, ARestartedMinorityCallsNoNameAbsentThatItHasMissed) {
   site.crash(0);
@@ -200,24 +31,6 @@ TEST_F(TrueAnswers, AParentThatHasNotNoticedItsCutDeniesNoNameToItsLeaf) {
   ASSERT_TRUE(open(other, "t", Contract{.order = Order::causal}));
 
   EXPECT_NE(site.await(leaf, find_name_call(site.peer(leaf), "t", within)).error().code, Errc::no_such);
-}
-
-TEST_F(TrueAnswers, ASecondSubscriptionGetsNothingThatTheFirstStillCatchesUpOn) {
-  const std::uint32_t device = site.add_device(false);
-  const auto topic = open(0, "t", on_disk);
-  const Heard& first = subscribe(device, "t");
-  site.pass(seconds{5});
-  site.cut_off({device});
-  publish(topic, "old", 2);
-  site.pass(seconds{30});
-  const Heard& second = subscribe(device, "t");
-  reconnect();
-  publish(topic, "new");
-  site.pass(seconds{5});
-
-  EXPECT_THAT(first.events, ElementsAre("old", "old", "new"));
-  EXPECT_THAT(second.events, ElementsAre("new"));
-  EXPECT_THAT(second.gaps, IsEmpty());
 }
 
 TEST_F(TrueAnswers, ASlowAnswerHidesNoPartitions) {
@@ -297,29 +110,6 @@ TEST_P(BesideACutOffNode, ANewcomerCallsNoNameAbsent) {
   EXPECT_EQ(error(), Errc::no_such);
 }
 INSTANTIATE_TEST_SUITE_P(Kinds, BesideACutOffNode, testing::Bool());
-
-TEST_F(TrueAnswers, ARestartedLeafGetsNothingOldFromItsOwnOutbox) {
-  const std::uint32_t device = site.add_device(true);
-  ASSERT_TRUE(open(0, "t", on_disk));
-  const auto accept = [&](const std::string& text) {
-    const auto topic = open(device, "t");
-    ASSERT_TRUE(topic);
-    ASSERT_TRUE(site.receipt(TopicAccess::publish(*topic, bytes(text), {.receipt = ReceiptLevel::accepted})));
-  };
-  accept("online");
-  site.pass(seconds{5});
-  site.cut_off({device});
-  accept("before the restart");
-  restart_cut_off(device);
-  accept("before the call");
-  const Heard& local = subscribe(device, "t");
-  site.pass(seconds{5});
-  accept("new");
-  reconnect();
-
-  EXPECT_THAT(local.events, ElementsAre("new"));
-  EXPECT_THAT(local.gaps, IsEmpty());
-}
 
 TEST_F(TrueAnswers, AnEventGetsTheContractOfAPrefixTopicThatItsPublisherLearnsLate) {
   const std::uint32_t device = site.add_device(false);
@@ -413,6 +203,28 @@ TEST_F(Requests, ANodeThatIsCutOffDoesNotDenyTheResponders) {
   EXPECT_EQ(error_at(0), Errc::no_quorum);
 }
 
+TEST_F(TrueAnswers, NodesThatWaitForTheirSeedCallNoNameAbsent) {
+  ASSERT_TRUE(open(0, "t", on_disk));
+  pause_servers(true);
+  const std::uint32_t first = site.add_device(false);
+  std::vector<std::uint32_t> waiting{first};
+  for (int i = 0; i < 2; ++i) {
+    waiting.push_back(site.lifecycle().add_peer());
+    site.lifecycle().seeds().fix(waiting.back(), {address_of(first)});
+    site.lifecycle().start(waiting.back());
+  }
+  site.pass(seconds{20});
+
+  for (const std::uint32_t node : waiting)
+    EXPECT_EQ(site.await(node, find_name_call(site.peer(node), "t", within)).error().code, Errc::no_quorum);
+  pause_servers(false);
+  site.pass(minutes{2});
+  for (const std::uint32_t node : waiting) {
+    EXPECT_TRUE(site.await(node, find_name_call(site.peer(node), "t", within)));
+    EXPECT_EQ(site.await(node, find_name_call(site.peer(node), "u", within)).error().code, Errc::no_such);
+  }
+}
+
 TEST_F(TrueAnswers, OneFrozenNodeDoesNotHoldUpANewName) {
   site.lifecycle().pause(2);
   EXPECT_TRUE(site.await(0, open_name_call(site.peer(0), "t", std::nullopt, seconds{2})));
@@ -491,43 +303,6 @@ TEST_F(TrueAnswers, ALeafWithAFilterGetsWhatItsNewParentHasNeverHad) {
   reconnect();
 
   EXPECT_THAT(alarms.events, ElementsAre("before", "missed"));
-}
-
-// The parameter says how many seconds the publisher's clock is behind.
-class SlowClock : public TrueAnswers, public testing::WithParamInterface<int> {};
-
-TEST_P(SlowClock, CostsALeafAtMostTheFirstEventAndSaysSo) {
-  const std::uint32_t meter = site.add_device(true), display = site.add_device(true);
-  site.lifecycle().skew_clock(meter, -seconds{GetParam()}, 0);
-  const auto topic = open(meter, "power", Contract{});
-  const Heard &at_leaf = subscribe(display, "power"), &at_node = subscribe(1, "power");
-  site.pass(seconds{5});
-  for (int i = 0; i < 5; ++i) {
-    publish(topic, "reading");
-    site.pass(seconds{2});
-  }
-  site.pass(seconds{10});
-
-  EXPECT_EQ(at_node.events.size(), 5U);
-  // A leaf cannot ask the publisher, and an age below a day may be true.
-  const std::size_t doubted = GetParam() < 86'400 ? 1 : 0;
-  EXPECT_EQ(at_leaf.events.size(), 5U - doubted);
-  EXPECT_EQ(at_leaf.gaps.size(), doubted);
-}
-INSTANTIATE_TEST_SUITE_P(Seconds, SlowClock, testing::Values(60, 3600, 172'800));
-
-TEST_F(TrueAnswers, APublisherWithASlowClockIsAskedAgainOnceItHasBegun) {
-  const std::uint32_t early = site.add_device(false), late = site.add_device(false);
-  site.lifecycle().skew_clock(1, minutes{2}, 0);
-  const Heard &beside = subscribe(late, "t"), &heard = subscribe(1, "t");
-  publish(open(early, "t"), "first");
-  site.pass(milliseconds{200});
-  publish(open(late, "t"), "second");
-  site.pass(seconds{10});
-
-  EXPECT_THAT(heard.events, testing::UnorderedElementsAreArray(beside.events));
-  EXPECT_EQ(heard.events.size(), 2U);
-  EXPECT_THAT(heard.gaps, IsEmpty());
 }
 
 class ShortCaches : public TrueAnswers {

@@ -48,7 +48,7 @@ struct SharedBatch {
   std::vector<bool> elsewhere;           // if aimed: events that are for other members, by their targets
   std::vector<wire::EventTopic> topics;  // if named: of each event; without a name: `topic`
   std::vector<bool> former;    // if named: of a topic that was deleted, and has a successor of that name
-  std::vector<bool> restored;  // if not empty: the events that a restore has published again
+  std::vector<bool> restored;  // if not empty: the copies of a restore, or those in a new prefix topic
 
   // Attributes and extras, read at most once a batch, on the application's side (delivery thread or poll).
   std::mutex reading;

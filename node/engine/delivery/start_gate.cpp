@@ -19,6 +19,8 @@ constexpr Duration in_transit_for = std::chrono::milliseconds{250};
 constexpr Duration clock_lead_max = std::chrono::seconds{1}, pace_shown_after = std::chrono::seconds{1};
 constexpr Duration cached_age_max = std::chrono::hours{25};
 constexpr Duration gate_wait_told_after = std::chrono::seconds{2};
+// Repair brings old events in many batches, which share one gap.
+constexpr Duration gate_gaps_apart = std::chrono::seconds{1};
 // Repair finds an old stream within seconds. Fetching all of a long history takes longer.
 constexpr Duration gate_opens_after = std::chrono::minutes{1},
                    used_gate_opens_after = std::chrono::minutes{10};
@@ -49,12 +51,14 @@ void StartGate::reset(const TopicRecord& record) {
     held_bytes_ = 0;
     owes_gap_ = true;
   }
+  // A total order has one start. An open stream would pass its events while the gate drops later numbers.
+  if (wire::is_total(record.contract.order)) opened_.clear();
   topic_ = record.id;
   has_replicas_ = !record.replicas.empty();
   retention_ = wire::retention_in_caches(record.contract);
   orders_streams_ = record.contract.order > Order::fifo;
-  is_open_ = (held_.empty() && record.contract.reliability == Reliability::unreliable) ||
-             BOATO_MUTANT(mutant::old_events_pass_the_gate);
+  is_reliable_ = record.contract.reliability != Reliability::unreliable;
+  is_open_ = (held_.empty() && !is_reliable_) || BOATO_MUTANT(mutant::old_events_pass_the_gate);
   evidence_.reset();
   asked_about_.clear();
   calm_since_ = never;
@@ -80,7 +84,6 @@ std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, co
   // new. Members also pass old events on as if they were live.
   const Time arrived = std::min(events.held_at, clock.now());
   if (is_live && has_slow_clock(stream, arrived, age - (clock.now() - arrived))) return bounds;
-  if (gap_told_at_ <= arrived - pace_shown_after) gap_told_at_ = never;
   bounds->most = Seq{UINT64_MAX};
   return bounds;
 }
@@ -125,10 +128,15 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   const auto dropped = static_cast<std::uint32_t>(
       std::min<std::uint64_t>(events.count, std::max(bounds->most.raw(), before) - before));
   if (dropped > 0) {
-    owes_gap_ = owes_gap_ || before + dropped > bounds->least.raw();
+    const bool may_be_new = before + dropped > bounds->least.raw();
+    owes_gap_ = owes_gap_ || may_be_new;
+    // The period of a gap ends when it is told, so it does not cover an event that may be newer.
+    if (may_be_new && bounds->most == Seq{UINT64_MAX} && std::min(events.held_at, clock.now()) > gap_told_at_)
+      next_gap_at_ = gap_told_at_ + gate_gaps_apart;
     calm_since_ = never;
   }
   if (dropped == events.count) return dropped;
+  if (next_gap_at_ != never) next_gap_at_ = clock.now();  // The gap precedes the stream's first event.
   opened_.insert(stream);
   // Whatever follows a new event in a total order is new.
   is_open_ = delivery.number > 0 && wire::is_total(delivery.order);
@@ -178,9 +186,12 @@ void StartGate::drop_oldest() {
   held_.pop_front();
 }
 
-void StartGate::on_late_start(std::map<StreamTag, Seq> skipped) {
-  for (const StreamKey& stream : opened_) skipped.erase(tag_of(stream));
-  skipped_.merge(skipped);
+void StartGate::on_late_start(DeliveryStart skipped) {
+  if (!is_reliable_) return;
+  if (!has_replicas_)
+    for (const StreamKey& stream : opened_) skipped.streams.erase(tag_of(stream));
+  skipped_.merge(skipped.streams);
+  skipped_number_ = skipped.number;
 }
 
 void StartGate::set_evidence(std::shared_ptr<StartEvidence> evidence) {
@@ -204,14 +215,18 @@ std::deque<StartGate::Held> StartGate::take_judgeable() {
 
 // A start position of a stream that no witness knows stands for no event.
 bool StartGate::take_gap(Time now) {
-  if (evidence_ && evidence_->is_complete)
+  if (evidence_ && evidence_->is_complete) {
+    owes_gap_ = std::exchange(skipped_number_, 0) > evidence_->number.value_or(0) || owes_gap_;
     for (const auto& [stream, upto] : std::exchange(skipped_, {})) {
       const auto known = evidence_->streams.find(stream);
       owes_gap_ =
           owes_gap_ || (known == evidence_->streams.end() ? has_overflowed_ : upto > known->second.least);
     }
-  if (!std::exchange(owes_gap_, false) || gap_told_at_ != never) return false;
+  }
+  const bool is_first = std::exchange(owes_gap_, false) && gap_told_at_ == never;
+  if (!is_first && now < next_gap_at_) return false;
   gap_told_at_ = now;
+  next_gap_at_ = never;
   return true;
 }
 
@@ -220,8 +235,8 @@ bool StartGate::take_long_wait(Time now) {
   return held_since_ <= now - gate_wait_told_after && !std::exchange(has_told_wait_, true);
 }
 
-void StartGate::review(Time now, bool is_calm) {
-  calm_since_ = is_calm && !needs_evidence() ? std::min(calm_since_, now) : never;
+void StartGate::review(Time now, Time repairable_since) {
+  calm_since_ = needs_evidence() ? never : std::max(std::min(calm_since_, now), repairable_since);
   const Duration patience = evidence_ ? used_gate_opens_after : gate_opens_after;
   is_open_ =
       is_open_ || (calm_since_ <= now - patience && now - called_at_ >= retention_ + 2 * gate_opens_after);

@@ -11,6 +11,7 @@
 
 #include "node/engine/delivery/backlog.hpp"
 #include "node/engine/delivery/start_evidence.hpp"
+#include "overlay/core/delivery/past_positions.hpp"
 #include "overlay/effects/effects.hpp"
 #include "overlay/effects/self.hpp"
 #include "overlay/stream/stream_key.hpp"
@@ -45,10 +46,12 @@ class StartGate {
   [[nodiscard]] std::uint32_t admit(const ClockPort& clock, const Held& events, std::uint64_t time_us);
   // Returns the part of the gap that the caller reports.
   [[nodiscard]] std::optional<GapNotice> admit(Time now, const GapNotice& gap, const FeedTopic& from);
-  // The core has begun late, and has skipped the streams up to these numbers.
-  void on_late_start(std::map<StreamTag, Seq> skipped);
+  // The core has begun late, so what it has skipped may be newer than the call.
+  void on_late_start(DeliveryStart skipped);
 
-  [[nodiscard]] bool needs_evidence() const { return !held_.empty() || !skipped_.empty(); }
+  [[nodiscard]] bool needs_evidence() const {
+    return !held_.empty() || !skipped_.empty() || skipped_number_ > 0;
+  }
   [[nodiscard]] bool has_evidence() const { return evidence_ != nullptr; }
   void set_evidence(std::shared_ptr<StartEvidence> evidence);
   // The held items, if the evidence has grown. The caller passes them through admit() again.
@@ -56,13 +59,16 @@ class StartGate {
   // True: events from the time between the call and the start may be missing. It is true again only if an
   // event of unknown age is dropped later.
   [[nodiscard]] bool take_gap(Time now);
+  // When take_gap() has a further gap. never: none is owed.
+  [[nodiscard]] Time next_gap_at() const { return next_gap_at_; }
+  [[nodiscard]] bool needs_service() const { return needs_evidence() || next_gap_at_ != never; }
   // True once: items have waited long enough to tell the application.
   [[nodiscard]] bool take_long_wait(Time now);
   [[nodiscard]] bool holds_items() const { return !held_.empty(); }
 
-  // `is_calm`: repair can find every old event now. The gate opens for good after a while of that, and
-  // once the caches have dropped every event that is older than the call.
-  void review(Time now, bool is_calm);
+  // Since `repairable_since` at the earliest, repair can find every old event. The gate opens for good after
+  // a while of that, and once the caches have dropped every event that is older than the call.
+  void review(Time now, Time repairable_since);
   [[nodiscard]] bool is_open() const { return is_open_; }
 
  private:
@@ -86,14 +92,15 @@ class StartGate {
   const Self& self_;
   const Time called_at_;
   TopicId topic_;
-  bool has_replicas_ = false, orders_streams_ = false, is_open_ = false;
+  bool is_reliable_ = true, has_replicas_ = false, orders_streams_ = false, is_open_ = false;
   Duration retention_{0};  // of the caches, in a topic without replicas
   std::set<StreamKey> opened_, waiting_, asked_about_;
   std::map<StreamKey, Pace> paces_;
   std::deque<Held> held_;
   std::size_t held_bytes_ = 0;
-  Time held_since_ = never, calm_since_ = never, gap_told_at_ = never;
+  Time held_since_ = never, calm_since_ = never, gap_told_at_ = never, next_gap_at_ = never;
   std::map<StreamTag, Seq> skipped_;  // The subscription gets none of these events, whatever their age.
+  std::uint64_t skipped_number_ = 0;  // The same for a total order.
   std::shared_ptr<StartEvidence> evidence_;
   std::uint64_t judged_revision_ = 0;
   bool owes_gap_ = false, has_told_wait_ = false, has_overflowed_ = false;

@@ -101,7 +101,7 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
   BatchHome::drop(batch);
 }
 
-StartGate* Dispatcher::gate_of(Feed& feed, TopicTag tag) const {
+StartGate* Dispatcher::find_or_add_gate(Feed& feed, TopicTag tag) const {
   if (!feed.start || feed.reader != ReaderId{}) return nullptr;
   SubscriptionStart& start = *feed.start;
   auto gate = start.gates.find(tag);
@@ -110,7 +110,12 @@ StartGate* Dispatcher::gate_of(Feed& feed, TopicTag tag) const {
     if (!record || (!record->replicas.empty() && !start.gates_replicated)) return nullptr;
     gate = start.gates.try_emplace(tag, core_.self(), *record, start.called_at).first;
   }
-  return gate->second.is_open() ? nullptr : &gate->second;
+  return &gate->second;
+}
+
+StartGate* Dispatcher::gate_of(Feed& feed, TopicTag tag) const {
+  StartGate* gate = find_or_add_gate(feed, tag);
+  return gate && !gate->is_open() ? gate : nullptr;
 }
 
 void Dispatcher::deliver_live(const Route& route, Feed& feed, const StartGate::Held& events,
@@ -127,7 +132,7 @@ void Dispatcher::deliver_live(const Route& route, Feed& feed, const StartGate::H
 void Dispatcher::follow_gate(const Route& route, Feed& feed, StartGate& gate) {
   if (gate.take_gap(common_.clock->now()))
     tell_unknown_gap(feed, *route.name, feed.start->called_on(), to_string(LossCause::late_start));
-  if (gate.needs_evidence() && gated_.insert(&feed).second && !gate.has_evidence()) common_.waker->wake();
+  if (gate.needs_service() && gated_.insert(&feed).second && !gate.has_evidence()) common_.waker->wake();
 }
 
 void Dispatcher::release(const Route& route, Feed& feed, StartGate& gate) {
@@ -147,12 +152,13 @@ void Dispatcher::release(const Route& route, Feed& feed, StartGate& gate) {
 // A prompt start counts as the moment of the call. After a late one, the skipped events may be newer.
 void Dispatcher::note_start(const Route& route, Feed& feed) {
   constexpr Duration prompt_within = std::chrono::seconds{5}, joins_within = std::chrono::seconds{1};
-  StartGate* gate = gate_of(feed, route.tag);
+  // The first event may have opened the gate before the topic counts as ready.
+  StartGate* gate = find_or_add_gate(feed, route.tag);
   if (!gate) return;
   const Time called_at = feed.start->called_at;
   const bool was_in_touch = core_.in_touch_since() <= called_at + joins_within;
   if (common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within)) return;
-  gate->on_late_start(core_.delivery_starts(route.tag));
+  gate->on_late_start(core_.delivery_start(route.tag));
   follow_gate(route, feed, *gate);
 }
 

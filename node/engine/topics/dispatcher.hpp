@@ -70,6 +70,8 @@ class Dispatcher {
   // Wraps a batch for the application and marks the events that must not be delivered. The caller owns one
   // reference.
   SharedBatch* share_batch(const EventRef& bytes, const Route& route, std::uint8_t hops);
+  // Null: the feed needs no gate in this topic.
+  StartGate* find_or_add_gate(Feed& feed, TopicTag tag) const;
 
  private:
   SharedBatch* share_delivery(const Delivery& delivery, const Route& route);

@@ -12,10 +12,10 @@
 namespace boato {
 namespace {
 
-// Empty: the event has no room for its name.
+// Empty: the event is malformed. An implicit topic has no causes, so the extension has room for the name.
 std::optional<Seq> add_copy(const TopicHandle& to, wire::EventView event, const EventId& origin) {
   wire::EventExt ext;
-  std::array<std::byte, 2048> ext_room;
+  std::array<std::byte, wire::ext_bytes_max> ext_room;
   if (!wire::decode_ext(event.ext, ext)) return std::nullopt;
   ext.topic = to.name;
   ext.topic_life = to.life;

@@ -87,9 +87,8 @@ bool StartSurvey::advance(Time now, const Key& key, Survey& survey, const TopicR
   for (const PeerId& peer : witnesses_of(record, *survey.evidence, dials)) {
     Witness& witness = survey.witnesses[peer];
     // An earlier answer may be older than the publisher's first event.
-    if (survey.evidence->awaited.contains(peer) && !record.replicas.has(peer) &&
-        !std::exchange(witness.is_awaited, true))
-      witness = {.margin = witness.margin, .awaited_since = now, .is_awaited = true};
+    if (survey.evidence->awaited.contains(peer) && !record.replicas.has(peer) && !witness.awaited_since)
+      witness = {.margin = witness.margin, .awaited_since = now};
     // Release 0.4.0 does not answer, and a subscription must not wait for its upgrade.
     const LinkInfo* link = core_.links().find(peer);
     const bool counts = witness.has_answered || (link && (link->flags & wire::flag_ranks) == 0);

@@ -17,6 +17,7 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -43,8 +44,8 @@ class StartSurvey {
   struct Witness {
     Duration margin{0};
     Time ask_at{}, dial_at{};
-    Time awaited_since = Time::min();  // Only answers to later questions count.
-    bool is_awaited = false, has_answered = false;
+    std::optional<Time> awaited_since{};  // Only answers to later questions count.
+    bool has_answered = false;
   };
   struct Survey {
     std::shared_ptr<StartEvidence> evidence;

@@ -6,6 +6,7 @@
 #include "overlay/roster/roster.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -57,19 +58,28 @@ bool StartWatch::process_pending(Time now) {
   return had_work && has_asked;
 }
 
+Time StartWatch::next_deadline() const {
+  Time soonest = survey_.next_deadline();
+  for (const auto* feeds : {&waiting_, &std::as_const(dispatcher_.gated())})
+    for (const Feed* feed : *feeds)
+      if (feed->start)
+        for (const auto& [tag, gate] : feed->start->gates) soonest = std::min(soonest, gate.next_gap_at());
+  return soonest;
+}
+
 bool StartWatch::serve(Time now, Feed& feed) {
   if (!feed.start) return false;
   bool waits = false;
   std::erase_if(feed.start->gates, [&](const auto& entry) {
     if (subscriptions_.find_route(entry.first) && core_.directory().find(entry.first)) return false;
-    if (entry.second.holds_items())
+    if (entry.second.holds_items() || entry.second.next_gap_at() != never)
       dispatcher_.tell_unknown_gap(feed, feed.subscription().pattern(), feed.start->called_on(),
                                    to_string(LossCause::late_start));
     return true;
   });
   for (auto& [tag, gate] : feed.start->gates) {
     serve_gate(now, feed, tag, gate);
-    waits = waits || gate.needs_evidence();
+    waits = waits || gate.needs_service();
   }
   return waits;
 }
@@ -94,7 +104,7 @@ void StartWatch::serve_gate(Time now, Feed& feed, TopicTag tag, StartGate& gate)
 bool StartWatch::can_repair(TopicTag tag) const {
   const TopicRecord* record = core_.directory().find(tag);
   const Roster* roster = core_.roster(tag);
-  if (!record || !roster || core_.in_touch_since() == never || !core_.topic_ready(tag)) return false;
+  if (!record || !roster || !core_.topic_ready(tag)) return false;
   const auto is_member = [&](const PeerId& replica) { return roster->find(replica) != nullptr; };
   return record->replicas.empty() ||
          std::cmp_greater_equal(std::ranges::count_if(record->replicas.voters(), is_member),
@@ -103,11 +113,15 @@ bool StartWatch::can_repair(TopicTag tag) const {
 
 bool StartWatch::review(Time now, Feed& feed) {
   SubscriptionStart& start = *feed.start;
-  if ((feed.wildcard() || !start.gates.empty()) &&
-      std::max(start.called_at, core_.in_touch_since()) <= now - subscription_young_for)
+  if (start.gates_replicated && (feed.wildcard() || !start.gates.empty()) &&
+      std::max(start.called_at, core_.in_touch_since()) <= now - subscription_young_for) {
+    // The old events of a topic that is not ready yet are still to come.
+    for (const SubscriptionTable::ReadyWait& wait : subscriptions_.ready_waits())
+      if (wait.feed == &feed) dispatcher_.find_or_add_gate(feed, wait.tag);
     start.gates_replicated = false;
+  }
   start.gates_others = start.gates_replicated || now - start.called_at < cached_events_last_for;
-  for (auto& [tag, gate] : start.gates) gate.review(now, can_repair(tag));
+  for (auto& [tag, gate] : start.gates) gate.review(now, can_repair(tag) ? core_.in_touch_since() : never);
   if (start.gates_others) return false;
   std::erase_if(start.gates, [&](const auto& entry) {
     return entry.second.is_open() || !subscriptions_.find_route(entry.first);

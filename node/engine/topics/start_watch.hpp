@@ -25,10 +25,10 @@ class StartWatch {
 
   // Returns true if the core may have new effects.
   bool process_pending(Time now);
-  [[nodiscard]] Time next_deadline() const { return survey_.next_deadline(); }
+  [[nodiscard]] Time next_deadline() const;
 
  private:
-  // True: a gate of the feed still waits for evidence.
+  // True: a gate of the feed still waits for evidence, or owes a gap.
   bool serve(Time now, Feed& feed);
   void serve_gate(Time now, Feed& feed, TopicTag tag, StartGate& gate);
   // True: the feed needs no gate any more.

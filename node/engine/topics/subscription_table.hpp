@@ -80,6 +80,7 @@ class SubscriptionTable {
 
   // --- The status `ready`
   [[nodiscard]] const ReadyWait* find_ready_wait(const Feed& feed, TopicTag tag) const;
+  [[nodiscard]] const std::vector<ReadyWait>& ready_waits() const { return ready_waits_; }
   void repeat_ready_wait(Feed& feed, TopicTag tag);
   void cancel_ready_wait(const Feed& feed, TopicTag tag);
   // Removes and returns the waits whose topics are ready.

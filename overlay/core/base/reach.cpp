@@ -45,7 +45,7 @@ void Reach::count_nodes() {
   const NodeRegister& nodes = peer_.nodes;
   const NodeEntry* own = nodes.find(peer_.self.id);
   bool is_last = own && own->seniority > 0 && nodes.all().size() > 1;
-  is_unfounded_ = nodes.storage_nodes() > 0;
+  is_unfounded_ = nodes.storage_nodes() > 0 || (peer_.self.flags & wire::flag_guest) == 0;
   for (const auto& [id, node] : nodes.all()) {
     // A node that this run has not seen stop may have started again since.
     is_last = is_last && (id == peer_.self.id || node.has_ended() ||
@@ -61,12 +61,18 @@ void Reach::count_nodes() {
 
 // Nodes that have met only each other may all wait for a seed in an overlay that exists. A peer without seeds
 // waits for nobody, and a lookup waits for its answer.
-bool Reach::lacks_majority() const {
+bool Reach::awaits_overlay(bool trusts_hearsay) const {
   const auto is_isolated = [](const LinkInfo& link) { return (link.peer_reach & wire::role_isolated) != 0; };
+  return is_unfounded_ && peer_.membership.has_seeds() &&
+         (peer_.membership.awaits_seed() ||
+          (trusts_hearsay && std::ranges::any_of(peer_.links.all(), is_isolated))) &&
+         std::ranges::none_of(peer_.links.all(), &LinkInfo::seedless);
+}
+
+// Only the admission of a storage node ends a report that has gone round in a circle.
+bool Reach::lacks_majority() const {
   return doubts_majority || (in_minority_ && has_silent_nodes_) ||
-         (is_unfounded_ && peer_.membership.has_seeds() &&
-          std::ranges::none_of(peer_.links.all(), &LinkInfo::seedless) &&
-          (peer_.membership.awaits_seed() || std::ranges::any_of(peer_.links.all(), is_isolated)));
+         awaits_overlay(peer_.nodes.storage_nodes() > 0);
 }
 
 // The only storage node misses no declaration with replicas, whoever else is away.
@@ -85,8 +91,8 @@ bool Reach::all_neighbours_say(std::uint32_t role) const {
 }
 
 bool Reach::is_out_of_touch(Time now) const {
-  return !peer_.membership.joined() || in_minority_ || may_be_minority_ || lacks_majority() ||
-         all_neighbours_say(wire::role_out_of_touch) || expects_nodes(now);
+  return !peer_.membership.joined() || in_minority_ || may_be_minority_ || doubts_majority ||
+         awaits_overlay(true) || all_neighbours_say(wire::role_out_of_touch) || expects_nodes(now);
 }
 
 void Reach::expect_neighbours(Time now) {

@@ -6,7 +6,7 @@
 //
 // Invariants: a peer that lacks a majority is both. A node passes on to other nodes only what its own
 // register shows, because two nodes would otherwise keep each other out of touch. The exception is an overlay
-// of joining nodes only, where a node also relays what its neighbours report.
+// whose storage nodes all wait for their admission, where a node also relays what its neighbours report.
 #pragma once
 
 #include "overlay/core/base/core_config.hpp"
@@ -63,6 +63,8 @@ class Reach {
   void expect_guests(Time now);
   void note_link_up(const LinkInfo& link);
   void note_link_down(Time now, const LinkInfo& link, CloseReason why);
+  // The process has not run for a while, so it has not been in touch during that time.
+  void note_suspension() { in_touch_since_ = never; }
   // A node may still run behind a partition.
   void note_silent_node() { has_silent_nodes_ = true; }
   // The other end of the link has sent these wire::LinkRoles.
@@ -74,6 +76,7 @@ class Reach {
 
  private:
   void count_nodes();
+  [[nodiscard]] bool awaits_overlay(bool trusts_hearsay) const;
   [[nodiscard]] bool lacks_majority() const;
   [[nodiscard]] bool expects_nodes(Time now) const;
   [[nodiscard]] bool all_neighbours_say(std::uint32_t role) const;

@@ -50,7 +50,9 @@ bool has_process(const Roster& roster, const StreamKey& process) {
 }  // namespace
 
 void AbsenceWatch::on_step(Time now, Time last_step) {
-  if (now - last_step >= suspension_least && peer_.links.size() > 0) begin_own_absence(last_step);
+  if (now - last_step < suspension_least || peer_.links.size() == 0) return;
+  begin_own_absence(last_step);
+  peer_.reach.note_suspension();
 }
 
 void AbsenceWatch::on_joined_alone(Time now, const TopicState& topic) {

@@ -4,16 +4,18 @@
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
 
 namespace boato {
 namespace {
 
-// The cache has every batch that this replica has got since then. A restart hides when its store was written.
+// The cache knows of every batch that this replica has got since then. A restart hides when its store was
+// written.
 bool has_all_arrivals_since(const PeerContext& peer, const TopicState& topic, Time moment) {
   const Time began = topic.replica() && topic.on_disk() ? peer.started : topic.opening.at;
-  return began <= moment && peer.cache.has_all_since(moment);
+  return began <= moment && peer.cache.has_all_since(moment, topic.slot);
 }
 
 // This peer has become a replica since then, so old events have reached it late.
@@ -21,38 +23,66 @@ bool is_newcomer(const TopicState& topic, Time moment) {
   return topic.replica() && topic.replication->began_as_nominee && topic.replication->transferred_at > moment;
 }
 
+// Calls f(const ArrivalSpan&) for the cached batches of the stream, and for those that have left the cache.
+template <class F>
+void each_arrival(const PeerContext& peer, const TopicState& topic, StreamIndex index, const F& f) {
+  std::ranges::for_each(peer.cache.earlier_arrivals(topic.slot, index), f);
+  peer.cache.each(topic.slot, index, {Seq{1}, topic.streams[index].highest()}, [&](const CachedBatch& batch) {
+    f(ArrivalSpan{batch.first, batch.last, batch.at, batch.at});
+    return true;
+  });
+}
+
 PastPosition position_at(const PeerContext& peer, const TopicState& topic, StreamIndex index, Time moment) {
   const Stream& stream = topic.streams[index];
   if (topic.streams.last_change(index) < moment) return {stream.tag(), stream.highest(), stream.highest()};
-  Seq cached_before, before_later = stream.frontier();
-  peer.cache.each(topic.slot, index, {Seq{1}, stream.highest()}, [&](const CachedBatch& batch) {
-    if (batch.at < moment)
-      cached_before = std::max(cached_before, batch.last);
+  Seq came_before, before_later = stream.frontier(), undated;
+  each_arrival(peer, topic, index, [&](const ArrivalSpan& span) {
+    if (span.to < moment)
+      came_before = std::max(came_before, span.last);
+    else if (span.from >= moment)
+      before_later = std::min(before_later, seq_before(span.first));
     else
-      before_later = std::min(before_later, seq_before(batch.first));
-    return true;
+      undated = std::max(undated, span.last);
   });
   // The frontier of any other member also passes filtered and lost events, whose age it does not know.
   const bool gets_all = topic.replica() || stream.tag() == topic.multicast.own_tag();
-  const Seq most = gets_all || !stream.sparse() ? std::max(cached_before, before_later) : cached_before;
-  const bool is_exact = gets_all && has_all_arrivals_since(peer, topic, moment);
-  return {stream.tag(), is_exact ? most : cached_before, most};
+  const Seq most = std::max({came_before, undated, gets_all || !stream.sparse() ? before_later : Seq{}});
+  const bool is_exact = gets_all && undated == Seq{} && has_all_arrivals_since(peer, topic, moment);
+  return {stream.tag(), is_exact ? most : came_before, most};
 }
 
-// Each event that has arrived since then may have taken one number.
+// Each committed event that has arrived since then has taken one number.
 std::optional<std::uint64_t> number_at(const PeerContext& peer, const TopicState& topic, Time moment) {
-  if (!topic.ordering || !topic.replica() || is_newcomer(topic, moment) ||
+  if (!topic.replica() || !topic.voter() || is_newcomer(topic, moment) ||
       (topic.streams.last_change() >= moment && !has_all_arrivals_since(peer, topic, moment)))
     return std::nullopt;
   std::uint64_t later = 0;
-  peer.cache.each_since(moment, topic.slot, [&](const CachedBatch& batch) {
-    later += SeqRange{batch.first, batch.last}.count();
+  bool is_exact = true;
+  topic.streams.each([&](StreamIndex index, const Stream& stream) {
+    if (topic.streams.last_change(index) < moment) return;
+    const Seq decided = topic.voter()->log().decided(stream.key());
+    each_arrival(peer, topic, index, [&](const ArrivalSpan& span) {
+      is_exact = is_exact && (span.to < moment || span.from >= moment);
+      if (span.from >= moment && decided >= span.first)
+        later += SeqRange{span.first, std::min(span.last, decided)}.count();
+    });
   });
-  const std::uint64_t newest = topic.channel().multicast.mark();
-  return newest - std::min(newest, later);
+  const std::uint64_t newest = topic.voter()->view().number;
+  return is_exact ? std::optional{newest - std::min(newest, later)} : std::nullopt;
 }
 
 }  // namespace
+
+DeliveryStart delivery_start_of(const TopicState& topic) {
+  DeliveryStart start;
+  topic.streams.each([&](StreamIndex index, const Stream& stream) {
+    const Seq skipped = topic.delivery.start_of(index);
+    if (skipped > Seq{}) start.streams.emplace(stream.tag(), skipped);
+  });
+  if (const TotalOrder* total = topic.delivery.total()) start.number = total->skipped();
+  return start;
+}
 
 PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Time earliest, Time latest) {
   PastPositions past;

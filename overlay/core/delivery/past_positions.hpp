@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // How far the streams of a topic had come at this peer at an earlier moment. The peer reads that from the
-// arrival times in its cache, by its own monotonic clock, so no clocks of different hosts are compared.
+// arrival times that its cache keeps, by its own monotonic clock, so no clocks of different hosts are
+// compared.
 #pragma once
 
 #include "overlay/base/strong.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -27,6 +29,13 @@ struct PastPositions {
   std::vector<PastPosition> streams;
 };
 
+// What the live delivery of a topic has skipped at its start.
+struct DeliveryStart {
+  std::map<StreamTag, Seq> streams;  // the highest number in each stream
+  std::uint64_t number = 0;          // the highest number in the total order
+};
+
+[[nodiscard]] DeliveryStart delivery_start_of(const TopicState& topic);
 // The moment lies between `earliest` and `latest`.
 [[nodiscard]] PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Time earliest,
                                          Time latest);

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// The fixture of the scripted cases in which a peer is out of touch, and must not mistake that for a fact.
+#pragma once
+
+#include "node/engine/api/name_calls.hpp"
+#include "tests/sim/engine_site.hpp"
+
+#include <gmock/gmock.h>
+
+namespace boato::sim {
+
+using std::chrono::milliseconds;
+using std::chrono::minutes;
+using std::chrono::seconds;
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+class TrueAnswers : public testing::Test {
+ protected:
+  struct Heard {
+    std::vector<std::string> events, gaps, waits;
+    Subscription subscription;
+  };
+  static constexpr Duration within = seconds{20};
+  static inline const Contract on_disk{.durability = Durability::disk};
+  static inline const Contract ordered{.order = Order::total, .durability = Durability::disk};
+
+  explicit TrueAnswers(const CoreConfig& core = {}) : site{3, core} {}
+
+  Result<Topic> open(std::uint32_t peer, const std::string& name,
+                     const std::optional<Contract>& contract = {}) {
+    return site.await(peer, open_name_call(site.peer(peer), name, contract, within));
+  }
+  void publish(const Result<Topic>& topic, const std::string& text, int count = 1) {
+    ASSERT_TRUE(topic) << topic.error().detail;
+    for (int i = 0; i < count; ++i) {
+      const std::string key = std::to_string(i);
+      const auto receipt = site.receipt(TopicAccess::publish(*topic, bytes(text), {.key = key}));
+      ASSERT_TRUE(receipt) << receipt.error().detail;
+    }
+  }
+  Heard& subscribe(std::uint32_t peer, const std::string& pattern, const SubscribeOptions& options = {}) {
+    Heard& heard = heard_.emplace_back();
+    const auto handler = [&heard](const Item& item) {
+      if (const auto* event = std::get_if<Event>(&item)) heard.events.emplace_back(event->text());
+      if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
+      if (const auto* status = std::get_if<Status>(&item); status && status->kind == Status::Kind::lagging)
+        heard.waits.push_back(status->detail);
+    };
+    auto subscription = site.await(peer, subscribe_name_call(site.peer(peer), pattern, options, handler));
+    EXPECT_TRUE(subscription);
+    if (subscription) heard.subscription = std::move(*subscription);
+    return heard;
+  }
+  void restart_cut_off(std::uint32_t peer) {
+    site.crash(peer);
+    site.pass(seconds{5});
+    site.cut_off({peer});
+    site.lifecycle().start(peer);
+  }
+  void reconnect() {
+    site.cut_off({});
+    site.pass(minutes{2});
+  }
+  void pause_servers(bool paused) {
+    for (std::uint32_t server = 0; server < 3; ++server)
+      paused ? site.lifecycle().pause(server) : site.lifecycle().resume(server);
+  }
+
+ private:
+  std::deque<Heard> heard_;
+
+ protected:
+  EngineSite site;
+};
+
+}  // namespace boato::sim
