@@ -105,7 +105,7 @@ TEST_P(SavedProgramWorld, BreaksNoRule) {
   EXPECT_GT(report.figures.get("deliveries"), 0);
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorld,
-                         testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320));
+                         testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320, 7279));
 
 TEST(ProgramWorld, EventsFromBeforeASubscriptionCauseNoGapAfterAnAbsence) {
   const SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = 12};

@@ -225,6 +225,17 @@ TEST_F(TrueAnswers, NodesThatWaitForTheirSeedCallNoNameAbsent) {
   }
 }
 
+TEST_F(TrueAnswers, ALeafTakesNoEarlierAnswerOfAFrozenParentForAFact) {
+  const std::uint32_t leaf = site.add_device(true), parent = site.parent_of(leaf);
+  const auto find = [&] { return site.await(leaf, find_name_call(site.peer(leaf), "t", seconds{5})); };
+  ASSERT_EQ(find().error().code, Errc::no_such);
+  site.lifecycle().pause(parent);
+  ASSERT_TRUE(open((parent + 1) % 3, "t", Contract{}));
+
+  const auto topic = find();
+  EXPECT_TRUE(topic || topic.error().code == Errc::timeout) << topic.error().detail;
+}
+
 TEST_F(TrueAnswers, OneFrozenNodeDoesNotHoldUpANewName) {
   site.lifecycle().pause(2);
   EXPECT_TRUE(site.await(0, open_name_call(site.peer(0), "t", std::nullopt, seconds{2})));

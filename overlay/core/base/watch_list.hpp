@@ -46,8 +46,9 @@ class WatchList {
     at->second.was_answered = true;
     --unanswered_;
   }
-  // The leaf has released the record of this name. The parent may still have it, and pushes only changes.
-  void on_released(std::string_view name) {
+  // The next want() asks again. The leaf needs that after it has released a record, because the parent pushes
+  // only changes.
+  void outdate(std::string_view name) {
     const auto at = watches_.find(name);
     if (at != watches_.end() && at->second.state == State::answered) at->second.state = State::outdated;
   }

@@ -129,7 +129,7 @@ void LeaseKeeper::release_expired(Time now) {
       expired.push_back(record.tag);
   });
   for (const TopicTag tag : expired) {
-    if (const TopicRecord* record = peer_.directory.find(tag)) peer_.watches.on_released(record->name);
+    if (const TopicRecord* record = peer_.directory.find(tag)) peer_.watches.outdate(record->name);
     // The record goes first. A farewell in it would be pushed to peers that have released it already.
     peer_.directory.release(tag);
     if (TopicState* topic = topics_.edit(tag)) manager_.destroy(now, *topic);

@@ -40,9 +40,15 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
   return lookup;
 }
 
+// An earlier answer does not show that a name is absent, because the parent may have died unnoticed since.
 LookupState NameLookup::poll_parent(Time now, std::string_view name) {
-  if (peer_.watches.want(now, name))
+  const auto [at, is_new] = lookups_.try_emplace(std::string{name});
+  at->second.until = now;
+  if (is_new && !peer_.domains.carrier(name)) peer_.watches.outdate(name);
+  if (peer_.watches.want(now, name)) {
+    lookups_.erase(at);
     return peer_.reach.is_out_of_touch(now) ? LookupState::out_of_touch : LookupState::answered;
+  }
   if (peer_.is_offline(now)) return LookupState::out_of_touch;
   return peer_.membership.has_seeds() || peer_.links.parent() ? LookupState::pending : LookupState::answered;
 }
@@ -154,6 +160,7 @@ void NameLookup::on_push(TopicTag tag, Bytes statements) {
 }
 
 void NameLookup::expire(Time now) {
+  if (peer_.self.is_leaf() && !peer_.watches.is_answered() && peer_.links.parent()) return;
   std::erase_if(lookups_, [&](const auto& entry) {
     return entry.second.until + peer_.config.name_lookup_within < now;
   });
