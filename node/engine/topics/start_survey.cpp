@@ -16,6 +16,7 @@ using SurveyMoment = std::chrono::duration<Duration::rep, std::centi>;
 constexpr Duration survey_margin_least = std::chrono::milliseconds{10};
 // Events within the margin count as new. Those in the rest of a longer margin are of unknown age.
 constexpr Duration survey_margin_passed_max = std::chrono::milliseconds{500};
+constexpr Duration survey_drift_passed_max = std::chrono::milliseconds{400};
 constexpr Duration survey_asks_again_after = std::chrono::seconds{1};
 constexpr Duration survey_polls_every = std::chrono::milliseconds{100};
 // After a reconnection, the members of a topic take a moment to link to each other.
@@ -111,7 +112,9 @@ void StartSurvey::ask(Time now, const Key& key, const Survey& survey, const Peer
     witness.dial_at = now + survey_asks_again_after;
   }
   witness.margin = std::max(witness.margin, survey_margin_least + (link ? 2 * link->rtt : Duration{0}));
-  const Duration age = now - key.second, margin = witness.margin + age / clock_drift_divisor;
+  const Duration age = now - key.second;
+  const Duration drift = peer == core_.self().id ? Duration{0} : age / clock_drift_divisor;
+  const Duration margin = witness.margin + drift;
   // The monotonic clock stands still while the host is suspended. A step of the wall clock looks the same.
   const Duration wall_age{static_cast<Duration::rep>(clock_.wall_us() - survey.called_us)};
   queue::Buffer body;
@@ -119,7 +122,9 @@ void StartSurvey::ask(Time now, const Key& key, const Survey& survey, const Peer
   out.numbers(false, ticks_of(key.second), ticks_of(now));
   out.duration(witness.margin);
   out.duration((wall_age > age + survey_suspension_least ? wall_age : age) + margin);
-  out.duration(age + std::min(margin, survey_margin_passed_max));
+  // A witness whose clock runs slower finds the call later than its age says.
+  out.duration(age + std::min(margin, survey_margin_passed_max) -
+               std::max(drift - survey_drift_passed_max, Duration{0}));
   if (core_.send_direct(now, peer, key.first, wire::Service::starts, body))
     witness.ask_at = now + survey_asks_again_after + witness.margin;
 }
