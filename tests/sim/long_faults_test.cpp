@@ -107,11 +107,16 @@ TEST_P(SavedProgramWorld, BreaksNoRule) {
 INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorld,
                          testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320, 7279));
 
-TEST(ProgramWorld, EventsFromBeforeASubscriptionCauseNoGapAfterAnAbsence) {
+class SavedProgramWorldOfNodes : public testing::TestWithParam<std::uint64_t> {};
+
+TEST_P(SavedProgramWorldOfNodes, BreaksNoRule) {
+  const std::uint64_t seed = GetParam();
   const SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = 12};
-  const Report report = play_programs(with_programs(swarm_scenario(4022, options), 4022), {.seed = 4022});
+  const Report report = play_programs(with_programs(swarm_scenario(seed, options), seed), {.seed = seed});
+
   EXPECT_TRUE(report.good()) << to_text(report);
 }
+INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorldOfNodes, testing::Values(4022, 8137, 8171, 8223));
 
 TEST(ProgramWorld, ASeedReplaysExactly) {
   const Report first = play_program_world(2), second = play_program_world(2);

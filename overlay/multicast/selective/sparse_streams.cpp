@@ -72,8 +72,10 @@ void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
   for (const wire::StreamNews& item : news.streams) {
     if (item.publisher == context_.self.id || item.upto == Seq{}) continue;
     // Events that exist before the start are not owed to this member.
-    if (participation_.started() && reveals_orphans(item)) orphans_revealed_at_ = now;
+    const bool is_orphaned = participation_.started() && reveals_orphans(item);
     const auto stream = find_or_add(now, {item.publisher, item.incarnation});
+    // Disks vouch for a stream that this peer follows, so a loss in it gets a gap of its own.
+    if (is_orphaned && !(stream && context_.on_disk)) orphans_revealed_at_ = now;
     if (!stream) {
       keep_early(item);
       continue;
