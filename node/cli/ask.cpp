@@ -70,6 +70,14 @@ Partitions ask_partitions(Client& client, const std::string& name) {
   return {items->front().value("partitions", std::uint32_t{0}), items->front().value("resolved", false)};
 }
 
+bool resolves_partitions(Client& client, const std::string& name) {
+  if (name.find_first_of("+#") != std::string::npos) return false;
+  const auto items =
+      client.ask(Json{{"do", "topic"}, {"topic", name}, {"find_partitions", true}, {"within_us", 0U}},
+                 std::chrono::seconds{2});
+  return items && !items->empty() && items->front().value("resolved", false);
+}
+
 std::string awaited_words(const Json& waiting) {
   const std::string why = waiting.value("why", "");
   const std::string due = "sequence number " + std::to_string(waiting.value("number", std::uint64_t{0}));

@@ -38,5 +38,7 @@ struct Partitions {
   bool resolved = false;    // the node takes the name for all of them, which an older one does not
 };
 [[nodiscard]] Partitions ask_partitions(Client& client, const std::string& name);
+// True if the node takes a name for all of its partitions. It answers without a lookup.
+[[nodiscard]] bool resolves_partitions(Client& client, const std::string& name);
 
 }  // namespace boato

@@ -290,10 +290,14 @@ void await_refusals(Printer& printer, Client& client) {
 }
 
 // For an older node, it replaces each partitioned name by its partitions.
-std::vector<Subscribed> with_partitions(Client& client, const std::vector<std::string>& patterns) {
+std::vector<Subscribed> with_partitions(Client& client, const SubArguments& sub) {
+  // A lookup would delay the call, and the node cannot cover the time before the call with events or a gap.
+  const bool starts_now = sub.from == "now" && sub.durable.empty() && sub.group.empty() && !client.is_guest();
   std::vector<Subscribed> names;
-  for (const std::string& pattern : patterns) {
-    const Partitions partitions = ask_partitions(client, pattern);
+  for (const std::string& pattern : sub.patterns) {
+    const Partitions partitions = starts_now && resolves_partitions(client, pattern)
+                                      ? Partitions{.resolved = true}
+                                      : ask_partitions(client, pattern);
     const std::uint32_t count = partitions.resolved ? 0 : partitions.count;
     if (count == 0) names.push_back({pattern, partitions.resolved});
     for (std::uint32_t i = 0; i < count; ++i) names.push_back({pattern + '/' + std::to_string(i)});
@@ -360,7 +364,7 @@ Exit run_sub(const Arguments& arguments, const Config& config, Report& report) {
   const bool uses_frames = !report.json() && format->prints_frames();
   if (uses_frames) static_cast<void>((*client)->use_frames());
   Printer printer{arguments, std::move(*format), report};
-  for (const Subscribed& each : with_partitions(**client, arguments.sub.patterns))
+  for (const Subscribed& each : with_partitions(**client, arguments.sub))
     printer.expect((*client)->request(sub_request(arguments.sub, each.pattern, arguments.sub.from)), each);
   const ClientTime until =
       arguments.sub.within ? std::chrono::steady_clock::now() + *arguments.sub.within : ClientTime::max();

@@ -120,6 +120,26 @@ class Frames(LabTest):
         other.send(signal.SIGCONT)
         self.assertEqual((pub.code, len(pub.error.splitlines())), (6, 3), pub.error)
 
+    def test_sub_lets_no_lookup_delay_its_call(self):
+        requests = []
+        with socket.socket(socket.AF_UNIX) as listener:
+            listener.bind(self.lab.path("node.sock"))
+            listener.listen()
+
+            def node():
+                with listener.accept()[0] as client, client.makefile("rb") as lines:
+                    for request in map(json.loads, lines):
+                        requests.append(request)
+                        item = ({"t": "partitions", "partitions": 0, "resolved": True} if request["do"] == "topic"
+                                else {"t": "error", "code": "bad_config"})
+                        client.sendall(json.dumps({"id": request["id"], "done": True, "item": item}).encode() + b"\n")
+            serving = threading.Thread(target=node, daemon=True)
+            serving.start()
+            self.lab.run("sub", "t", "--json", env={"BOATO_SOCKET": self.lab.path("node.sock")})
+            serving.join(PATIENCE)
+        self.assertIn("sub", [request["do"] for request in requests])
+        self.assertEqual([request["within_us"] for request in requests if request["do"] == "topic"], [0])
+
     def test_pub_uses_lines_with_a_node_that_has_no_frames(self):
         requests = []
         with socket.socket(socket.AF_UNIX) as listener:
