@@ -3,6 +3,7 @@
 #pragma once
 
 #include "node/engine/delivery/item_source.hpp"
+#include "overlay/membership/directory.hpp"
 #include "tools/sim/process/sim_engine.hpp"
 #include "tools/sim/world/world.hpp"
 

@@ -236,6 +236,27 @@ TEST_F(TrueAnswers, ALeafTakesNoEarlierAnswerOfAFrozenParentForAFact) {
   EXPECT_TRUE(topic || topic.error().code == Errc::timeout) << topic.error().detail;
 }
 
+// The parameter says whether the parent has a subscriber.
+class BehindACutOffParent : public TrueAnswers, public testing::WithParamInterface<bool> {};
+
+TEST_P(BehindACutOffParent, ALeafGetsAReceiptOnlyFromASubscriber) {
+  const std::uint32_t leaf = site.add_device(true), parent = site.parent_of(leaf);
+  site.cut_off({leaf, parent});
+  site.pass(seconds{30});
+  const auto at_parent = open(parent, "t");
+  if (GetParam()) subscribe(parent, "t");
+  const auto at_leaf = open(leaf, "t");
+  ASSERT_TRUE(at_leaf) << at_leaf.error().detail;
+  site.pass(seconds{5});
+  const auto sent = TopicAccess::publish(*at_leaf, bytes("x"), {});
+  site.pass(seconds{30});
+
+  EXPECT_EQ(TopicAccess::awaited_by(*sent) == nullptr, GetParam());
+  reconnect();
+  EXPECT_TRUE(site.receipt(sent));
+}
+INSTANTIATE_TEST_SUITE_P(Kinds, BehindACutOffParent, testing::Bool());
+
 TEST_F(TrueAnswers, OneFrozenNodeDoesNotHoldUpANewName) {
   site.lifecycle().pause(2);
   EXPECT_TRUE(site.await(0, open_name_call(site.peer(0), "t", std::nullopt, seconds{2})));

@@ -26,4 +26,13 @@ namespace boato {
   });
 }
 
+// True if this peer is cut off and knows no subscriber for a leaf's events. It would give its own events no
+// receipt then, and gives the leaf none either.
+[[nodiscard]] inline bool is_dead_end_for(const MulticastContext& context, const LinkInfo& leaf, Time now) {
+  return !context.replicas && leaf.leads_to_leaf() && may_miss_receivers(context, now) &&
+         std::ranges::none_of(context.roster.all(), [&](const RingMember& member) {
+           return member.record->id != leaf.peer && member.record->subscribes();
+         });
+}
+
 }  // namespace boato

@@ -3,6 +3,7 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/multicast/base/isolation.hpp"
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/multicast/tree/forwarding_only.hpp"
 #include "overlay/multicast/tree/make_duty.hpp"
@@ -140,7 +141,8 @@ void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, 
   const bool cannot_forward =
       header && wire::is_placeholder(*header) && (has_duty || !context_.roster.find(from.peer));
   // Only a member of an earlier release asks a leaf to forward.
-  if (cannot_forward || (has_duty && context_.has_sponsor()) || must_decline(from, bytes))
+  if (cannot_forward || (has_duty && context_.has_sponsor()) || must_decline(from, bytes) ||
+      is_dead_end_for(context_, from, now))
     ledger_.declined(from.id, cast, fx);
   else
     ledger_.received(now, from.id, cast, fx);
