@@ -6,8 +6,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <set>
 #include <string>
+#include <thread>
 
 namespace boato {
 namespace {
@@ -66,6 +68,28 @@ TEST(PrefixTopic, AnOpenHandleAndASubscriptionMoveToItAndBack) {
   Topic again = opened(a, "dev/1");
   publish_and_wait(again, "implicit again");
   EXPECT_THAT(texts(heard.events(3)), ElementsAre("implicit", "ordered", "implicit again"));
+}
+
+TEST(PrefixTopic, ABusyPublisherKeepsItsOrderWhileItMoves) {
+  Peer a = started();
+  Topic device = opened(a, "dev/1");
+  std::atomic<bool> is_declared{false};
+  std::uint64_t sent = 0;
+  std::thread publisher{[&] {
+    while (!is_declared) ASSERT_TRUE(device.publish(bytes(std::to_string(++sent))));
+  }};
+  opened(a, "dev/#", Contract{.order = Order::total});
+  is_declared = true;
+  publisher.join();
+  publish_and_wait(device, std::to_string(++sent));
+
+  Heard stored;
+  auto history = a.subscribe("dev/1", {.from = Start::number(1)}, stored.handler());
+  const std::vector<std::string> first = texts(stored.events(1));
+  ASSERT_FALSE(first.empty());
+  std::vector<std::string> expected;
+  for (std::uint64_t n = std::stoull(first.front()); n <= sent; ++n) expected.push_back(std::to_string(n));
+  EXPECT_EQ(texts(stored.events(expected.size())), expected);
 }
 
 TEST(PrefixTopic, ASubscriberStillHearsAPublisherThatDoesNotKnowIt) {

@@ -174,11 +174,18 @@ std::optional<Error> check_quorum(const TopicHandle& topic, const PublishOptions
   return error;
 }
 
+// An event follows those that still wait for their copy into a prefix topic, because it would overtake them.
+const std::shared_ptr<TopicHandle>& for_next_event(const std::shared_ptr<TopicHandle>& handle) {
+  if (!handle || !handle->gone || !handle->successor) return handle;
+  return handle->outbox->last().raw() > handle->copied_upto ? handle : for_next_event(handle->successor);
+}
+
 std::optional<Error> check_publishing(const std::shared_ptr<TopicHandle>& handle, std::size_t payload_bytes,
                                       const PublishOptions& options, std::size_t envelope_bytes = 0) {
   if (!handle) return Error{Errc::closed, "this topic handle is empty"};
   PeerCommon& peer = *handle->peer;
-  if (handle->gone) return Error{Errc::closed, handle->name + " is closed for publishing"};
+  if (handle->gone && !handle->successor)
+    return Error{Errc::closed, handle->name + " is closed for publishing"};
   if (handle->name.ends_with('#'))
     return Error{Errc::bad_name, handle->name + " is a prefix topic: publish to a name under it"};
   if (const auto allowed = peer.rights.check(Right::publish, handle->name); !allowed) return allowed.error();
@@ -441,22 +448,22 @@ Result<Publication> TopicAccess::put(const std::shared_ptr<TopicHandle>& queue, 
 Result<Publication> TopicAccess::publish(const Topic& topic, Bytes payload, const PublishOptions& options,
                                          const PublishWaits& waits) {
   if (topic.partitions() == 0)
-    return audited(topic.handle_, boato::publish(current(topic.handle_), payload, options, waits));
+    return audited(topic.handle_, boato::publish(for_next_event(topic.handle_), payload, options, waits));
   const PartitionRouter::Part part = topic.router_->route(options.key, options);
   if (!part) return part.error();
-  return audited(*part, boato::publish(current(*part), payload, options, waits));
+  return audited(*part, boato::publish(for_next_event(*part), payload, options, waits));
 }
 
 Result<Publication> TopicAccess::publish_for_key(const Topic& topic, Bytes payload,
                                                  const PublishOptions& options) {
-  return boato::publish(current(topic.handle_), payload, options, {}, {}, 0, nullptr,
+  return boato::publish(for_next_event(topic.handle_), payload, options, {}, {}, 0, nullptr,
                         options.expect ? std::uint32_t{wire::event_expects_key} : 0);
 }
 
 Result<Publication> TopicAccess::publish_to(const Topic& topic, Bytes payload, const PublishOptions& options,
                                             Bytes target, const PublishWaits& waits,
                                             std::size_t envelope_bytes) {
-  return boato::publish(current(topic.handle_), payload, options, waits, target, envelope_bytes);
+  return boato::publish(for_next_event(topic.handle_), payload, options, waits, target, envelope_bytes);
 }
 
 bool Topic::deduplicates() const { return handle_ && !handle_->peer->has_older_replicas; }
@@ -464,7 +471,7 @@ bool Topic::deduplicates() const { return handle_ && !handle_->peer->has_older_r
 Result<Publication> TopicAccess::republish(const Topic& topic, const wire::EventView& old,
                                            const PublishOptions& options, Bytes target,
                                            const PublishWaits& waits) {
-  return boato::publish(current(topic.handle_), old.payload, options, waits, target, 0, &old);
+  return boato::publish(for_next_event(topic.handle_), old.payload, options, waits, target, 0, &old);
 }
 
 std::optional<Result<Publication>> begin_batch(const Topic& topic, std::span<const BatchEvent> events,
@@ -474,7 +481,7 @@ std::optional<Result<Publication>> begin_batch(const Topic& topic, std::span<con
                                          ? TopicAccess::router(topic)->route(events, options)
                                          : TopicAccess::handle(topic);
   if (!part) return part.error();
-  const std::shared_ptr<TopicHandle>& handle = current(*part);
+  const std::shared_ptr<TopicHandle>& handle = for_next_event(*part);
   auto batch = encode_batch(handle, events, options);
   if (!batch) return audited(handle, batch.error());
   if (const auto last = (*batch)->try_publish(handle->peer->clock->now()))

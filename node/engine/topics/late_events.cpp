@@ -31,11 +31,11 @@ std::optional<Seq> add_copy(const TopicHandle& to, wire::EventView event, const 
 
 }  // namespace
 
-void LateEvents::begin(const TopicHandle& implicit, std::shared_ptr<TopicHandle> successor,
+void LateEvents::begin(const std::shared_ptr<TopicHandle>& implicit, std::shared_ptr<TopicHandle> successor,
                        const TopicRecord& prefix) {
-  const Seq unanswered = implicit.receipts->hand_over();
-  copy_published(moves_[implicit.tag] = {implicit.tag, implicit.receipts, std::move(successor),
-                                         prefix.created_us, unanswered, Seq{1}, implicit.outbox});
+  const Seq unanswered = implicit->receipts->hand_over();
+  copy_published(moves_[implicit->tag] = {implicit->tag, implicit->receipts, std::move(successor),
+                                          prefix.created_us, unanswered, Seq{1}, implicit->outbox, implicit});
 }
 
 void LateEvents::advance() {
@@ -44,6 +44,7 @@ void LateEvents::advance() {
     const TopicHandle* from = handles_.find(move.from);
     if (!from || from->receipts != move.receipts || move.to->gone || !handles_.find(move.to->tag)) {
       move.receipts->take_back();
+      if (const auto publisher = move.publisher.lock()) publisher->copied_upto = UINT64_MAX;
       at = moves_.erase(at);
       continue;
     }
@@ -64,6 +65,7 @@ void LateEvents::copy_published(Move& move) {
     copy_batch(move, wire::view_of(held.bytes()));
   }
   move.next = next(last);
+  if (const auto publisher = move.publisher.lock()) publisher->copied_upto = last.raw();
 }
 
 void LateEvents::copy_batch(Move& move, const wire::BatchView& batch) {

@@ -5,7 +5,9 @@
 // implicit topic. The events from that time would never get the declared contract. Those that are dated after
 // the declaration, or have no receipt, are therefore published again with their first ID as $origin.
 //
-// Invariant: an event without a receipt at the move gets it from its copy, and from nothing else.
+// Invariants: an event without a receipt at the move gets it from its copy, and from nothing else. The
+// handle's `copied_upto` rises only after the copies are queued, so a publisher's later events never precede
+// them.
 #pragma once
 
 #include "node/engine/topics/handle_table.hpp"
@@ -22,7 +24,8 @@ class LateEvents {
   LateEvents(PeerCore& core, HandleTable& handles) : core_{core}, handles_{handles} {}
 
   // Call it before the application can publish with the successor, so that the copies come first.
-  void begin(const TopicHandle& implicit, std::shared_ptr<TopicHandle> successor, const TopicRecord& prefix);
+  void begin(const std::shared_ptr<TopicHandle>& implicit, std::shared_ptr<TopicHandle> successor,
+             const TopicRecord& prefix);
   [[nodiscard]] bool is_moving(TopicTag implicit) const { return moves_.contains(implicit); }
   // Copies the events that were still queued at the move. Call it in every turn.
   void advance();
@@ -36,6 +39,7 @@ class LateEvents {
     Seq unanswered, next;
     // It keeps the implicit topic from being released as idle while a receipt is outstanding.
     std::shared_ptr<Outbox> pin;
+    std::weak_ptr<TopicHandle> publisher;
     Seq last_copy{};
   };
 

@@ -79,6 +79,8 @@ struct TopicHandle {
   std::atomic<bool> opened_blind{false};
   // Takes this handle's place when the name has moved to a prefix topic. It is set before `gone`.
   std::shared_ptr<TopicHandle> successor;
+  // While events are copied to the successor: the last one that has been. See LateEvents.
+  std::atomic<std::uint64_t> copied_upto{UINT64_MAX};
   // Any thread. The reference stays valid when the topic gets another contract.
   [[nodiscard]] const Contract& contract() const { return *contract_.load(std::memory_order_acquire); }
   // Loop thread.

@@ -22,7 +22,7 @@ void PrefixMover::move_handles(Time now) {
     if (const TopicRecord* prefix = core_.directory().find(tag);
         successor && prefix && !prefix->replicas.empty() && shadowed && shadowed->tag == handle->tag &&
         !late_.is_moving(handle->tag))
-      late_.begin(*handle, successor, *prefix);
+      late_.begin(handle, successor, *prefix);
     handles_.supersede(handle, std::move(successor));
   }
 }
