@@ -150,7 +150,10 @@ void Reach::tell_links(Time now) {
   told_nodes_ = to_nodes;
   told_guests_ = to_guests;
   for (const LinkInfo& link : peer_.links.all()) {
-    const std::uint32_t roles = leads_to_guest(link) ? to_guests : to_nodes;
+    // Each node waits for a moment after it has dialled its seed, which must not put that seed out of touch.
+    const bool is_own_contact =
+        link.dialed && peer_.nodes.storage_nodes() == 0 && !doubts_majority && !in_minority_;
+    const std::uint32_t roles = leads_to_guest(link) ? to_guests : is_own_contact ? 0 : to_nodes;
     if (std::exchange(peer_.links.edit(link.id)->reach, roles) != roles)
       peer_.membership.show_life(link.id, peer_.fx);
   }
