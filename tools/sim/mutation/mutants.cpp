@@ -85,7 +85,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {142, "roster", "old entries revive dead members", {}, 1},
       {143, "roster", "one accusation counts three times", {}, 1},
       {144, "roster", "direct contact does not clear a suspicion", {}, 1},
-      {145, "roster", "the last subtree of a broadcast is skipped", "late-leave", 9},
+      {145, "roster", "the last subtree of a broadcast is skipped", "late-leave", 3},
       {146, "roster", "a suspected member does not refute", "false-alarm", 1},
       {147, "roster", "an earlier incarnation counts as well", {}, 9},
       {148, "roster", "a member refutes with the suspected entry", "false-alarm", 1},
