@@ -57,25 +57,30 @@ std::optional<Json> ask_local_health(const Config& config) {
   return items && !items->empty() ? std::optional{items->front()} : std::nullopt;
 }
 
-Partitions ask_partitions(Client& client, const std::string& name) {
+namespace {
+
+Partitions request_partitions(Client& client, const std::string& name, bool looks_up) {
   if (name.find_first_of("+#") != std::string::npos) return {};
   // A guest has only just joined, and must first learn which topics there are.
   const Duration within = std::chrono::seconds{client.is_guest() ? 10 : 2};
-  const auto items = client.ask(Json{{"do", "topic"},
-                                     {"topic", name},
-                                     {"find_partitions", true},
-                                     {"within_us", static_cast<std::uint64_t>(within.count())}},
-                                within);
+  const auto items =
+      client.ask(Json{{"do", "topic"},
+                      {"topic", name},
+                      {"find_partitions", true},
+                      {"within_us", static_cast<std::uint64_t>(looks_up ? within.count() : 0)}},
+                 within);
   if (!items || items->empty()) return {};
   return {items->front().value("partitions", std::uint32_t{0}), items->front().value("resolved", false)};
 }
 
+}  // namespace
+
+Partitions ask_partitions(Client& client, const std::string& name) {
+  return request_partitions(client, name, true);
+}
+
 bool resolves_partitions(Client& client, const std::string& name) {
-  if (name.find_first_of("+#") != std::string::npos) return false;
-  const auto items =
-      client.ask(Json{{"do", "topic"}, {"topic", name}, {"find_partitions", true}, {"within_us", 0U}},
-                 std::chrono::seconds{2});
-  return items && !items->empty() && items->front().value("resolved", false);
+  return request_partitions(client, name, false).resolved;
 }
 
 std::string awaited_words(const Json& waiting) {
