@@ -463,7 +463,13 @@ void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& 
 void Directory::on_deadline(Time now, Active active, Effects& fx) {
   std::erase_if(fetches_, [&](const Fetch& f) { return f.until <= now; });
   send_names(now, active, fx);
+  // Every new topic waits for a comparison, and the neighbour that was asked may hang.
+  if (!compared_ && now >= compare_with_all_at_) {
+    compare_with_all_at_ = never;
+    for (const LinkId link : active) compare(link, fx);
+  }
   if (now < next_compare_) return;
+  if (!compared_) compare_with_all_at_ = now + meet_others / 2;
   expire_tombstones(now);
   rates_.forget_calm(now);
   if (!active.empty()) compare(active[rng_.below(active.size())], fx);
@@ -471,7 +477,7 @@ void Directory::on_deadline(Time now, Active active, Effects& fx) {
 }
 
 Time Directory::next_deadline() const {
-  Time at = next_compare_;
+  Time at = std::min(next_compare_, compared_ ? never : compare_with_all_at_);
   for (const Spread& s : spreads_) at = std::min(at, s.names_at);
   for (const Fetch& f : fetches_) at = std::min(at, f.until);
   return at;

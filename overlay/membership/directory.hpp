@@ -257,7 +257,7 @@ class Directory {
   std::vector<TopicTag> recent_declarations_;  // one for each of the last revisions
   std::uint64_t news_ = 0;                     // changes of records, ever
   std::uint64_t news_compared_ = 0;            // when the last comparison began
-  Time next_compare_ = never;
+  Time next_compare_ = never, compare_with_all_at_ = never;
   Time young_until_ = never;
   std::uint64_t removals_forgotten_us_ = 0;  // the newest removal of a declaration that was dropped
   std::map<LinkId, DirectoryCheck> checks_;

@@ -13,19 +13,21 @@ namespace boato::sim {
 
 class EngineSite {
  public:
-  explicit EngineSite(std::uint32_t nodes, const CoreConfig& core = {})
+  explicit EngineSite(std::uint32_t nodes, const CoreConfig& core = {},
+                      Duration age = std::chrono::seconds{20})
       : world_{{.core = core, .check_every = 64}} {
     world_.lifecycle().set_engine_factory([](const EffectTargets& targets, const SimPeer& peer, Rng rng) {
       return std::make_unique<SimEngine>(targets, peer, rng, SimEngine::Setup{});
     });
     for (std::uint32_t node = 0; node < nodes; ++node) world_.disks().add(world_.lifecycle().add_peer());
     for (std::uint32_t node = 0; node < nodes; ++node) world_.lifecycle().start(node);
-    pass(std::chrono::seconds{20});
+    pass(age);
   }
 
   [[nodiscard]] PeerCommon& peer(std::uint32_t node) { return api_of(world_.peer(node)); }
   void crash(std::uint32_t node) { world_.lifecycle().crash(node, false); }
   [[nodiscard]] Lifecycle& lifecycle() { return world_.lifecycle(); }
+  [[nodiscard]] Disks& disks() { return world_.disks(); }
   // Starts a peer that stores no topic. A leaf has a data folder and an outbox.
   std::uint32_t add_device(bool is_leaf) {
     const std::uint32_t device = lifecycle().add_peer();

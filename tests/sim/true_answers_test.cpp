@@ -24,6 +24,18 @@ TEST_F(TrueAnswers, ARestartedMinorityCallsNoNameAbsentThatItHasMissed) {
     EXPECT_EQ(site.await(peer, find_name_call(site.peer(peer), "t", within)).error().code, Errc::no_quorum);
 }
 
+TEST_F(TrueAnswers, AFrozenNodeOfANewOverlayHoldsUpNoDeclaration) {
+  for (std::uint32_t round = 0; round < 12; ++round) {
+    EngineSite young{3, {}, milliseconds{700 + 10 * round}};
+    young.lifecycle().pause(round % 3);
+    const std::uint32_t peer = (round + 1 + round / 6) % 3;
+
+    const auto topic = young.await(peer, open_name_call(young.peer(peer), "t", on_disk, seconds{4}));
+
+    EXPECT_TRUE(topic) << round << ": " << topic.error().detail;
+  }
+}
+
 TEST_F(TrueAnswers, AParentThatHasNotNoticedItsCutDeniesNoNameToItsLeaf) {
   const std::uint32_t leaf = site.add_device(true);
   const std::uint32_t parent = site.parent_of(leaf), other = (parent + 1) % 3;
