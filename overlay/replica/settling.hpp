@@ -61,6 +61,11 @@ class Settling {
   [[nodiscard]] bool has_room() const { return bytes_ < config_.window_bytes; }
   // Events that no quorum holds.
   [[nodiscard]] std::uint64_t unsettled() const;
+  // The replica has not acknowledged this peer's last event.
+  [[nodiscard]] bool awaits(const PeerId& replica) const {
+    const auto voter = set_.index_of(replica);
+    return voter && !own_.empty() && held_[*voter] < own_.back().last;
+  }
 
   // The first unsettled batches with events in this range, up to `bytes_max` or a quarter of `push_bytes`.
   [[nodiscard]] std::vector<EventRef> unsettled_batches(SeqRange events,

@@ -8,6 +8,7 @@ import time
 from harness import LabTest, as_lines, main, until
 from harness.devices import DISK, waiting_events
 from harness.node import await_links
+from harness.process import stutter
 
 TOPICS = {"readings": "fifo", "ledger": "total"}
 ACCEPTED = ("--receipt", "accepted")
@@ -69,6 +70,18 @@ class Devices(LabTest):
         self.need_history("set-up", "waiting", "new")
         items = self.servers[1].run("sub", "ledger", "--from", "beginning", "--exit-at-end", "--json").objects()
         self.assertEqual([item.get("number") for item in items if item["t"] != "status"], [1, 2, 3])
+
+    def test_a_slow_replica_has_the_restored_events_before_those_of_an_outbox(self):
+        self.start("--leaf")
+        self.lose_servers()
+        self.start_empty_servers()
+        until(lambda: not self.device.status()["offline"], "the device is online")
+        parents = [peer["name"] for peer in self.device.peers()]
+        slow = next(server for server in self.servers[1:] if server.name not in parents)
+        with stutter(slow):
+            self.servers[0].run("restore", "saved").ok()
+            until(lambda: not waiting_events(self.device), "the outbox is empty")
+        self.assertEqual(slow.history("readings"), ["set-up", "waiting"])
 
     def test_a_subscriber_on_a_running_device_gets_no_restored_event_again(self):
         self.start("--leaf")

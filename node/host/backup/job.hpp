@@ -21,6 +21,7 @@ struct Job {
   BackupProgress progress;
   BackupTotals totals{};
   const FileWriter* output = nullptr;
+  Duration replica_patience = stall_max;  // What is left of the time that a restore waits for slow replicas.
 
   // Errors: closed, if the caller wants to stop; those of the output.
   [[nodiscard]] Result<void> report() const;

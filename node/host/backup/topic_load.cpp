@@ -16,12 +16,19 @@
 #include "overlay/wire/origin.hpp"
 #include "overlay/wire/target.hpp"
 
+#include <thread>
+
 namespace boato::backup {
 namespace {
 
 // It holds the events that only the real cursors keep alive, until those exist.
 constexpr const char* holding_cursor = "boato-restore";
 constexpr std::size_t open_names_max = 1024;
+
+std::optional<TopicView> view_of_topic(const PeerCore& core, std::string_view name) {
+  const TopicRecord* record = core.directory().find(name);
+  return record ? core.topic(record->tag) : std::nullopt;
+}
 
 }  // namespace
 
@@ -172,9 +179,7 @@ Result<void> TopicLoad::await_commit() {
   follower_.emplace(std::move(*subscription));
   const PeerImpl& impl = PeerAccess::impl(job_.peer);
   const auto is_committed = [&] {
-    const PeerCore& core = impl.host->core();
-    const TopicRecord* record = core.directory().find(topic_.name());
-    const auto view = record ? core.topic(record->tag) : std::nullopt;
+    const auto view = view_of_topic(impl.host->core(), topic_.name());
     return view && view->order && view->order->number >= count_;
   };
   for (const auto until = std::chrono::steady_clock::now() + stall_max;
@@ -183,6 +188,21 @@ Result<void> TopicLoad::await_commit() {
     if (const auto items = follower_->poll(std::chrono::milliseconds{5}); !items) return items.error();
   }
   return Error{Errc::timeout, "the replicas did not commit the events in time"};
+}
+
+// Without a log, a replica gives its history in the order of arrival. One that still lacked the restored
+// events would place them after those that the outboxes send when the restore ends.
+void TopicLoad::await_slow_replicas() {
+  constexpr Duration poll_every = std::chrono::milliseconds{2};
+  if (!last_ || wire::is_decided(topic_.contract())) return;
+  const PeerImpl& impl = PeerAccess::impl(job_.peer);
+  const auto awaits_replica = [&] {
+    const auto view = view_of_topic(impl.host->core(), topic_.name());
+    return view && view->awaits_replica;
+  };
+  for (; job_.replica_patience > Duration{} && impl.common->inbox.call(awaits_replica).value_or(false);
+       job_.replica_patience -= poll_every)
+    std::this_thread::sleep_for(poll_every);
 }
 
 Result<void> TopicLoad::create_cursor(const std::string& name, Start from) {
@@ -221,6 +241,7 @@ Result<void> TopicLoad::set_cursor(const std::string& name, std::uint64_t next) 
 
 Result<void> TopicLoad::finish() {
   if (auto confirmed = confirm(); !confirmed) return confirmed;
+  await_slow_replicas();
   for (const std::string& name : removed_members_)
     if (auto removed = remove_single_topic(job_.peer, name); !removed) return removed;
   return topic_.contract().hold == Hold::cursors

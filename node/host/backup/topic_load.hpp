@@ -42,6 +42,7 @@ class TopicLoad {
                                      std::uint64_t keep_from, const EventId& origin = {});
   [[nodiscard]] Result<void> confirm();
   [[nodiscard]] Result<void> await_commit();
+  void await_slow_replicas();
   [[nodiscard]] Result<void> create_cursor(const std::string& name, Start from);
 
   Job& job_;

@@ -87,10 +87,14 @@ void describe_held_events(const TopicState& topic, TopicView& view) {
   for (const Waiting& waiting : waits) view.waiting.push_back(describe_wait(topic, waiting));
 }
 
-void describe_replication(Time now, const TopicState& topic, TopicView& view) {
+void describe_replication(Time now, const PeerContext& peer, const TopicState& topic, TopicView& view) {
   const Replication& r = *topic.replication;
   view.replicas.assign(r.set.voters().begin(), r.set.voters().end());
   view.replicas_reachable = r.links.reachable();
+  view.awaits_replica = std::ranges::any_of(r.set.voters(), [&](const PeerId& replica) {
+    return r.settling.awaits(replica) && std::ranges::count(r.full, replica) == 0 &&
+           (replica == peer.self.id || peer.links.find(replica));
+  });
   view.keeps = topic.replica();
   if (view.keeps) {
     view.kept_events = r.holder->kept().events();
@@ -239,7 +243,7 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.bytes_received = topic->received.all;
   view.bytes_from_other_sites = topic->received.from_other_sites;
   describe_held_events(*topic, view);
-  if (topic->replication) describe_replication(now_, *topic, view);
+  if (topic->replication) describe_replication(now_, peer_, *topic, view);
   if (topic->ordering) view.order = describe_order(*topic, peer_.self.id);
   return view;
 }

@@ -58,6 +58,7 @@ struct TopicView {
   std::vector<PeerId> awaited;     // Repair waits for these unreachable peers.
   bool has_surplus = false;        // This former replica has events that a present one lacks.
   bool has_lost_its_copy = false;  // this replica is still fetching what it had
+  bool awaits_replica = false;     // A linked replica with room lacks events that this peer has published.
 };
 
 }  // namespace boato
