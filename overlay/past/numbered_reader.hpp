@@ -45,6 +45,7 @@ class NumberedReader {
   // `whole`: no announcement had expired at the start. `read`: the reader of the channel is live.
   void take_numbers(Time now, bool whole, bool read, const std::function<bool(const PeerId&)>& was_voter);
   [[nodiscard]] bool has_read() const { return has_read_; }
+  [[nodiscard]] std::uint64_t known_number() const { return queue_.highest(); }
   [[nodiscard]] bool wants_numbers() const;
   // Another creation record has won. The reader starts again, and delivers the events that are new.
   void begin_anew(Time now);

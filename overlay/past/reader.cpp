@@ -103,6 +103,15 @@ void PastReader::report_stream_limit(const wire::BatchView& batch, Effects& fx) 
   fx.drop(DropReason::streams_full, state_.tag, batch.publisher, batch.count);
 }
 
+void PastReader::on_log_end(const PeerId& replica, std::uint64_t number) {
+  if (const auto index = state_.set.index_of(replica); index && !state_.start.minority)
+    parts_->starts.on_log_end(*index, number);
+}
+
+void PastReader::on_known_number(Time now, std::uint64_t number) {
+  if (!live() && parts_->starts.on_known_number(number)) state_.wake(now);
+}
+
 bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx) {
   const auto replica = state_.set.index_of(from.peer);
   if (!replica || !parts_->starts.awaits(now, *replica)) return true;

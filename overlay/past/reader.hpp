@@ -47,6 +47,10 @@ class PastReader {
   void on_missed(Time now, StreamTag stream, Seq upto, Effects& fx);
   // A live reader gets a gap for the time since it began.
   void report_unknown_loss(Effects& fx) const;
+  // These two are for a reader of an order channel. It is live only when its owner knows the numbers that the
+  // logs of a quorum have given. Call on_log_end() before each PastTell, with 0 if that names no end.
+  void on_log_end(const PeerId& replica, std::uint64_t number);
+  void on_known_number(Time now, std::uint64_t number);
   // False: the message is malformed, or has an invalid signature.
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx);
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastGive& give, const EventRef& body,

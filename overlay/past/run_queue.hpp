@@ -7,6 +7,7 @@
 #include "overlay/effects/past.hpp"
 #include "overlay/order/numbered_run.hpp"
 
+#include <algorithm>
 #include <map>
 
 namespace boato {
@@ -31,6 +32,8 @@ class RunQueue {
   [[nodiscard]] const NumberedRun& front() const { return runs_.front(); }
   [[nodiscard]] std::uint64_t from() const { return from_; }
   [[nodiscard]] std::uint64_t next() const { return next_; }
+  // The highest number that is announced, or that the reader does not need.
+  [[nodiscard]] std::uint64_t highest() const { return std::max(highest_, next_ - 1); }
   [[nodiscard]] bool knows_next() const { return !empty() && front().number <= next_; }
   [[nodiscard]] bool is_in_history() const { return next_ <= history_end_; }
   [[nodiscard]] bool is_below(const LogFloor& floor) const {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/past/start_resolver.hpp"
 
+#include <utility>
+
 namespace boato {
 
 std::size_t StartResolver::answers() const {
@@ -11,19 +13,42 @@ bool StartResolver::lacks_streams(Time now) const {
   return positions_.wants_unlisted() || causes_.needs_stream_list(now);
 }
 
+// A publisher gets its receipt before the replicas have stored the announcement. The logs of a quorum have
+// the number by then, so one log in every quorum has it.
+bool StartResolver::lacks_numbers() const {
+  const auto is_covered = [&](const Query& query) {
+    return query.is_answered && query.log_end <= known_number_;
+  };
+  return !reader_.is_live && has_quorum() &&
+         std::cmp_less(std::ranges::count_if(queries_, is_covered), replicas_.quorum());
+}
+
+void StartResolver::on_log_end(std::size_t replica, std::uint64_t number) {
+  Query& query = queries_[replica];
+  if (!query.is_answered || lacks_numbers())
+    query.log_end = query.is_answered ? std::min(query.log_end, number) : number;
+}
+
+bool StartResolver::on_known_number(std::uint64_t number) {
+  const bool has_waited = lacks_numbers();
+  known_number_ = number;
+  return has_waited && !lacks_numbers();
+}
+
 bool StartResolver::awaits(Time now, std::size_t replica) const {
-  return reader_.has_begun && !reader_.is_bounded && (!queries_[replica].is_answered || lacks_streams(now));
+  return reader_.has_begun && !reader_.is_bounded &&
+         (!queries_[replica].is_answered || lacks_streams(now) || lacks_numbers());
 }
 
 bool StartResolver::is_complete(Time now) const {
   // A stream that no quorum names has no acknowledged event. It delays `live` only briefly.
   const bool awaits_unlisted =
       positions_.wants_unlisted() && now - reader_.began_at < 2 * reader_.config.again_after;
-  return !awaits_unlisted && postponed_.empty() && has_quorum();
+  return !awaits_unlisted && postponed_.empty() && has_quorum() && !lacks_numbers();
 }
 
 void StartResolver::request(Time now, Effects& fx) {
-  if (reader_.is_bounded || (has_quorum() && !lacks_streams(now))) return;
+  if (reader_.is_bounded || (has_quorum() && !lacks_streams(now) && !lacks_numbers())) return;
   const bool is_overdue = has_quorum() && now - reader_.began_at >= reader_.config.give_up_after;
   // Only the tags of these streams are known. The LossJudge has found that no replica has them.
   if (const std::size_t lost = is_overdue ? positions_.forget_unlisted(now) : 0; lost > 0) {

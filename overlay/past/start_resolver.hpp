@@ -29,6 +29,11 @@ class StartResolver {
   [[nodiscard]] bool awaits(Time now, std::size_t replica) const;
   void on_answer(Time now, std::size_t replica, std::span<const StreamSpan> spans, bool has_more,
                  Effects& fx);
+  // The replica's log has sequence numbers up to here that its answer may not cover. A later answer can only
+  // lower that end, because the numbers above it are newer than the reader.
+  void on_log_end(std::size_t replica, std::uint64_t number);
+  // True: the history has waited for this number, and no longer does.
+  bool on_known_number(std::uint64_t number);
   // Applies the answers if no more are awaited.
   void on_deadline(Time now, Effects& fx);
   void on_replicas_changed();
@@ -49,10 +54,12 @@ class StartResolver {
   struct Query {
     bool is_answered = false;
     Time repeat_at{};
+    std::uint64_t log_end = 0;
   };
 
   [[nodiscard]] std::size_t answers() const;
   [[nodiscard]] bool lacks_streams(Time now) const;
+  [[nodiscard]] bool lacks_numbers() const;
   [[nodiscard]] bool takes_unknown_for_new() const;
   [[nodiscard]] bool is_owed_whole(const StreamKey& key) const;
   void apply(Time now, std::span<const StreamSpan> spans, Effects& fx);
@@ -68,6 +75,7 @@ class StartResolver {
   StartAnswers unmerged_;
   std::array<Query, wire::voters_max> queries_{};
   std::vector<StreamSpan> postponed_;
+  std::uint64_t known_number_ = 0;
   bool has_former_answer_ = false;  // A former replica set has answered.
   bool had_quorum_ = false;         // A quorum of this or a former replica set has answered.
   bool has_merged_ = false;         // Later answers are applied one by one.

@@ -35,10 +35,13 @@ void StreamLister::Answer::send(LinkId to, std::span<const StreamSpan> spans, bo
   do {
     SpanWriter writer{buffer};
     while (!spans.empty() && writer.add(spans.front())) spans = spans.subspan(1);
-    wire::PastTell part = header;
+    wire::OpenPastTell part = header;
     part.spans = writer.written();
     part.more = has_more || !spans.empty();
-    fx.send(to, Flow::repair, part);
+    if (part.log_end > 0)
+      fx.send(to, Flow::repair, part);
+    else
+      fx.send(to, Flow::repair, static_cast<const wire::PastTell&>(part));
   } while (!spans.empty());
 }
 
@@ -53,7 +56,7 @@ void StreamLister::tell_requested(LinkId to, const Answer& answer, const KeptStr
   answer.send(to, spans, false, fx);
 }
 
-void StreamLister::tell(LinkId to, wire::PastTell header, const PastStart& start,
+void StreamLister::tell(LinkId to, wire::OpenPastTell header, const PastStart& start,
                         std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx) {
   if (start.kind == PastKind::beginning && !start.after.empty())
     return tell_requested(to, {header, start, {}}, kept, fx);

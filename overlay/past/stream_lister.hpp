@@ -20,7 +20,7 @@ class StreamLister {
   explicit StreamLister(const TopicId& topic) : topic_{topic} {}
 
   // `starts` are the streams that begin elsewhere than `start` alone implies.
-  void tell(LinkId to, wire::PastTell header, const PastStart& start, std::span<const StreamSpan> starts,
+  void tell(LinkId to, wire::OpenPastTell header, const PastStart& start, std::span<const StreamSpan> starts,
             const KeptStreams& kept, Effects& fx);
   void on_read(const ReadWish& wish, const ReadAnswer& answer, const KeptStreams& kept, Effects& fx);
   [[nodiscard]] Time next_deadline() const { return due_; }
@@ -28,7 +28,7 @@ class StreamLister {
 
  private:
   struct Answer {
-    wire::PastTell header;
+    wire::OpenPastTell header;
     PastStart start;
     std::vector<StreamSpan> starts;
     ListPosition sent = 0;

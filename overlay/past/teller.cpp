@@ -104,8 +104,10 @@ void PastTeller::tell(LinkId to, ReaderId reader, const PastStart& start, std::u
                       std::span<const StreamSpan> starts, const KeptStreams& kept, Effects& fx) {
   const std::uint64_t configuration = context_.lost ? 0 : context_.configuration;
   const bool is_whole = context_.whole == context_.configuration;
-  lister_.tell(to, {context_.tag, reader.raw(), place, false, {}, configuration, is_whole}, start, starts,
-               kept, fx);
+  const std::uint64_t log_end =
+      context_.log_end && reader.raw() != wire::heir_reader ? context_.log_end() : 0;
+  lister_.tell(to, {{context_.tag, reader.raw(), place, false, {}, configuration, is_whole}, log_end}, start,
+               starts, kept, fx);
 }
 
 bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const KeptStreams& kept, Effects& fx,

@@ -36,6 +36,8 @@ class PastTeller {
     // Reads an in-memory store at once. Empty: the host reads the store on disk.
     std::function<ReadAnswer(const ReadWish&)> read_memory{};
     SlabPool* slabs = nullptr;  // for pieces of batches; null: batches travel whole
+    // In an order channel, it gives wire::OpenPastTell::log_end.
+    std::function<std::uint64_t()> log_end{};
   };
   explicit PastTeller(Context context) : context_{std::move(context)} {}
 

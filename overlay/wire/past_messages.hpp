@@ -59,6 +59,15 @@ struct PastTell {
              &PastTell::configuration, &PastTell::whole>{};
 };
 
+// A PastTell of an order channel with an appended field, which earlier releases skip. The sender's log has
+// sequence numbers up to `log_end` that may be committed, and whose announcements the spans may lack.
+struct OpenPastTell : PastTell {
+  std::uint64_t log_end = 0;
+  static constexpr auto fields =
+      Fields<&PastTell::topic, &PastTell::reader, &PastTell::place, &PastTell::more, &PastTell::spans,
+             &PastTell::configuration, &PastTell::whole, &OpenPastTell::log_end>{};
+};
+
 // Receiver: a replica answers with PAST_GIVE: the spans that are asked for, one after another; or, if `place`
 // is not 0, what stands from there on in its order of arrival. `where`: a predicate; batches of which it
 // takes nothing need not be sent, their numbers are. Empty: all are wanted.

@@ -7,6 +7,7 @@ import pathlib
 import signal
 import subprocess
 import tempfile
+import threading
 
 from .environment import PATIENCE, clock_variables, remove_clock_files
 from .waiting import until
@@ -154,3 +155,22 @@ def kill_all(processes):
         process.send(signal.SIGKILL)
     for process in processes:
         process.wait()
+
+
+@contextlib.contextmanager
+def stutter(process):
+    """Lets a process run only for moments, as on an overloaded host."""
+    ended = threading.Event()
+
+    def pause_and_resume():
+        while not ended.wait(0.001):
+            process.send(signal.SIGSTOP)
+            ended.wait(0.06)
+            process.send(signal.SIGCONT)
+    thread = threading.Thread(target=pause_and_resume)
+    thread.start()
+    try:
+        yield
+    finally:
+        ended.set()
+        thread.join()

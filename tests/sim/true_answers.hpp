@@ -19,6 +19,7 @@ class TrueAnswers : public testing::Test {
  protected:
   struct Heard {
     std::vector<std::string> events, gaps, waits;
+    std::optional<std::size_t> history;  // the number of events before the status `live`
     Subscription subscription;
   };
   static constexpr Duration within = seconds{20};
@@ -44,8 +45,9 @@ class TrueAnswers : public testing::Test {
     const auto handler = [&heard](const Item& item) {
       if (const auto* event = std::get_if<Event>(&item)) heard.events.emplace_back(event->text());
       if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
-      if (const auto* status = std::get_if<Status>(&item); status && status->kind == Status::Kind::lagging)
-        heard.waits.push_back(status->detail);
+      const auto* status = std::get_if<Status>(&item);
+      if (status && status->kind == Status::Kind::lagging) heard.waits.push_back(status->detail);
+      if (status && status->kind == Status::Kind::live) heard.history = heard.events.size();
     };
     auto subscription = site.await(peer, subscribe_name_call(site.peer(peer), pattern, options, handler));
     EXPECT_TRUE(subscription);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// A subscription gets no event that is older than it has asked for.
+// A subscription gets no event that is older than it has asked for, and a history is complete.
 #include "tests/sim/true_answers.hpp"
 
 namespace boato::sim {
@@ -242,6 +242,39 @@ TEST_F(TrueAnswers, APatternGetsNoOldEventOfATopicWhoseReplicaReturnsLate) {
 
   EXPECT_THAT(heard.events, ElementsAre("new"));
 }
+
+// The number of replicas, and the publisher.
+class CrashAtTheReceipt : public TrueAnswers,
+                          public testing::WithParamInterface<std::tuple<std::uint8_t, std::uint32_t>> {};
+
+TEST_P(CrashAtTheReceipt, LeavesTheEventInTheHistory) {
+  const auto [replicas, publisher] = GetParam();
+  Contract contract = ordered;
+  contract.replicas = replicas;
+  const auto topic = open(publisher, "log", contract);
+  publish(topic, "first");
+  site.pass(seconds{5});
+  {
+    const auto sent = TopicAccess::publish(*topic, bytes("last"), {});
+    for (int step = 0; step < 100'000 && TopicAccess::awaited_by(*sent); ++step)
+      site.pass(std::chrono::microseconds{50});
+    ASSERT_TRUE(TopicAccess::receipt(*sent));
+  }
+  for (std::uint32_t node = 0; node < 3; ++node) {
+    site.disks().drop_unsynced(node);
+    site.lifecycle().crash(node, true);
+    site.disks().set_faults(node, false, true);
+  }
+  for (std::uint32_t node = 0; node < 3; ++node) site.lifecycle().start(node);
+
+  const Heard& heard = subscribe(publisher, "log", {.from = Start::beginning()});
+  site.pass(minutes{2});
+
+  EXPECT_EQ(heard.history, 2U);
+}
+
+INSTANTIATE_TEST_SUITE_P(Replicas, CrashAtTheReceipt,
+                         testing::Combine(testing::Values(1, 3), testing::Values(0, 1, 2)));
 
 }  // namespace
 }  // namespace boato::sim

@@ -18,5 +18,6 @@ inline constexpr int uniform_member_does_not_ask = 563;
 inline constexpr int early_numbers_forgotten = 564;
 inline constexpr int central_leader_does_not_forward = 565;
 inline constexpr int restarted_voter_starts_at_one = 568;
+inline constexpr int history_ends_at_stored_announcements = 569;
 
 }  // namespace boato::mutant

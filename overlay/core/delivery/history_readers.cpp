@@ -300,11 +300,14 @@ void HistoryReaders::pass_numbers(Time now, TopicState& channel) {
   for (auto& reader : topic.readers.numbered()) {
     if (!reader->reads_channel() || (reader->channel().empty() && reader->has_read())) continue;
     Reading* reading = channel.readers.find(reader->channel_reader());
-    if (!reading || (reader->channel().empty() && reading->reader.live() == reader->has_read())) continue;
-    const bool from_the_start = reading->reader.knows_starts() && reading->reader.starts().empty() &&
-                                (!record || record->first_number == 1);
-    reader->take_numbers(now, from_the_start, reading->reader.live(), was_voter);
-    reading->reader.set_room(now, reader->wants_numbers());
+    if (!reading) continue;
+    if (!reader->channel().empty() || reading->reader.live() != reader->has_read()) {
+      const bool from_the_start = reading->reader.knows_starts() && reading->reader.starts().empty() &&
+                                  (!record || record->first_number == 1);
+      reader->take_numbers(now, from_the_start, reading->reader.live(), was_voter);
+      reading->reader.set_room(now, reader->wants_numbers());
+    }
+    reading->reader.on_known_number(now, reader->known_number());
   }
 }
 

@@ -472,7 +472,9 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::numbers: return to<wire::Numbers>(poller_, f);
 
     case Kind::past_ask: return to<wire::PastAsk>(history_, f);
-    case Kind::past_tell: return to<wire::PastTell>(history_, f);
+    case Kind::past_tell:
+      return f.fields < wire::width<wire::OpenPastTell> ? to<wire::PastTell>(history_, f)
+                                                        : to<wire::OpenPastTell>(history_, f);
     case Kind::past_read:
       return f.fields < wire::width<wire::LongPastRead> ? to<wire::PastRead>(history_, f)
                                                         : to<wire::LongPastRead>(history_, f);

@@ -137,7 +137,10 @@ void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& messag
   }
 }
 
-void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& message) {
+void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& message, std::uint64_t log_end) {
+  if (TopicState* channel = topics_.edit(message.topic); channel && channel->is_channel())
+    if (Reading* reading = channel->readers.find(ReaderId{message.reader}))
+      reading->reader.on_log_end(from.peer, log_end);
   TopicState* topic = message.reader == wire::heir_reader ? topics_.edit(message.topic) : nullptr;
   if (topic && topic->history_server && topic->history_server->coverage) {
     std::vector<StreamSpan> frontiers;

@@ -23,7 +23,10 @@ class HistoryRouter {
   void on(Time now, const LinkInfo& from, const wire::CursorAsk& message);
   void on(Time now, const LinkInfo& from, const wire::Trimmed& message);
   // Answers to this peer's requests.
-  void on(Time now, const LinkInfo& from, const wire::PastTell& message);
+  void on(Time now, const LinkInfo& from, const wire::PastTell& message, std::uint64_t log_end = 0);
+  void on(Time now, const LinkInfo& from, const wire::OpenPastTell& message) {
+    on(now, from, message, message.log_end);
+  }
   void on(Time now, const LinkInfo& from, const wire::PastGive& message, const EventRef& body);
   void on(Time now, const LinkInfo& from, const wire::IndexPage& message, const EventRef& body);
   void on(Time now, const LinkInfo& from, const wire::CursorTell& message);

@@ -25,6 +25,21 @@
 namespace boato {
 namespace {
 
+// The last sequence number of this voter's log that may be committed. 0: the store has its announcement.
+std::uint64_t unlisted_log_end(const TopicState& channel) {
+  const OrderVoter* voter = channel.application_topic().voter();
+  if (!voter || BOATO_MUTANT(mutant::history_ends_at_stored_announcements)) return 0;
+  const OrderLog& log = voter->log();
+  const auto last_number = [&](std::uint64_t lsn) {
+    return log.number_at(std::max(lsn, log.base()) + 1) - 1;
+  };
+  const std::uint64_t end = last_number(std::max(log.whole(), log.committed()));
+  const bool is_writing =
+      std::ranges::any_of(channel.replication->holder->kept().all(),
+                          [](const KeptStream& stream) { return !stream.in_flight.empty(); });
+  return is_writing || end > last_number(voter->consumed_lsn()) ? end : 0;
+}
+
 Retention retention_of(const TopicState& topic) {
   const Contract& contract = topic.contract();
   if (contract.hold == Hold::checkpoint) return {.pinned = true, .is_order_channel = topic.is_channel()};
@@ -183,6 +198,7 @@ void ReplicaManager::start_history_server(TopicState& topic) {
   PastTeller::Context teller{peer_.config.past, peer_.self, topic.tag, topic.id, topic.name,
                              r.number,          r.whole,    r.lost,    expects};
   teller.slabs = &peer_.slabs;
+  if (topic.is_channel()) teller.log_end = [&topic] { return unlisted_log_end(topic); };
   if (!topic.on_disk())
     teller.read_memory = [&store = storage_.memory()](const ReadWish& wish) {
       return read_memory(store, wish);

@@ -38,8 +38,26 @@ bool HistoryChecker::received_or_evicted(const SimReader& reader, const StreamKe
 
 void HistoryChecker::on_reader_opened(const SimReader& reader) {
   if (reader.durable > 0) return;
-  for (const auto& [key, events] : durability_.acknowledged())
-    if (key.first == reader.topic) expected_[reader.index].emplace_back(key.second, events.ranges);
+  const SimTopic& topic = cluster_.topics[reader.topic];
+  for (const auto& [key, events] : durability_.acknowledged()) {
+    if (key.first != reader.topic) continue;
+    auto& ranges = expected_[reader.index].emplace_back(key.second, events.ranges).second;
+    if (!wire::is_decided(topic.contract)) continue;
+    // An acknowledged event may still wait for its sequence number.
+    const Seq last = last_numbered(topic, key.second);
+    std::erase_if(ranges, [&](const SeqRange& range) { return range.first > last; });
+    for (SeqRange& range : ranges) range.last = std::min(range.last, last);
+  }
+}
+
+// The last event of the stream that some peer has got with a sequence number.
+Seq HistoryChecker::last_numbered(const SimTopic& topic, const StreamKey& key) const {
+  for (const Ghost::Stream& stream : ghost_.streams()) {
+    if (stream.topic != topic.ghost_index || StreamKey{stream.id, stream.incarnation} != key) continue;
+    for (std::size_t count = stream.events.size(); count > 0; --count)
+      if (stream.events[count - 1].number > 0) return Seq{count};
+  }
+  return {};
 }
 
 void HistoryChecker::on_notice(const SimPeer& peer, const TopicNotice& notice) {
@@ -54,12 +72,12 @@ void HistoryChecker::check_live(const SimPeer& peer, const SimReader& reader) {
   if (!record || !cluster_.replicas.has_current_record(peer, topic)) return;
   // A recovery may not have reached the peer whose record the survey uses.
   if (wire::recoveries_in(peer.core().directory().find(topic.tag)->configuration()) > 0) return;
-  // An acknowledged event may still wait for its sequence number.
-  if (wire::is_decided(topic.contract)) return;
   for (const auto& expected : std::exchange(expected_[reader.index], {})) {
     const StreamKey& stream = expected.first;
     if (!must_survive(durability_.acknowledged().at({topic.index, stream}), *record)) continue;
-    const auto accounted_for = [&](Seq seq) { return received_or_evicted(reader, stream, seq); };
+    const auto accounted_for = [&](Seq seq) {
+      return received_or_evicted(reader, stream, seq) || ghost_.refused(topic.ghost_index, stream, seq);
+    };
     if (const auto missing = first_missing({topic, stream, expected.second}, reader.filter, accounted_for))
       return reporter_.violation("live", peer.index(), "reports a complete history, but lacks " + *missing);
   }

@@ -4,6 +4,7 @@
 //   replay    A reader from the beginning receives every acknowledged event that retention has not evicted.
 //   durable   A durable subscription processes every acknowledged event, although it moves between peers.
 //   live      A reader that reports `live` has received everything that was acknowledged before it opened.
+//             In a total order, that is every event that had its sequence number by then.
 #pragma once
 
 #include "tools/sim/checkers/durability_checker.hpp"
@@ -42,6 +43,7 @@ class HistoryChecker {
                                                          const std::optional<Filter>& filter,
                                                          const std::function<bool(Seq)>& accounted_for) const;
   [[nodiscard]] bool received_or_evicted(const SimReader& reader, const StreamKey& stream, Seq seq) const;
+  [[nodiscard]] Seq last_numbered(const SimTopic& topic, const StreamKey& key) const;
   void check_live(const SimPeer& peer, const SimReader& reader);
   void check_replays(const Events& events) const;
   void check_durables(const Events& events) const;
