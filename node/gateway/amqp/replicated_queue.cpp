@@ -61,6 +61,18 @@ auto reply_with_count(const Reply<std::uint64_t>& reply) {
   };
 }
 
+// For a queue that keeps no message. Its keepers expire one a moment after the put, and a new consumer would
+// get it until then. Messages that still wait after `within` are later ones.
+Async<Result<std::uint64_t>> count_after_expiry(AsyncPeer& peer, Queue queue, Duration within) {
+  for (const auto until = std::chrono::steady_clock::now() + within;
+       std::chrono::steady_clock::now() < until;) {
+    const auto waiting = co_await peer.poll(queue);
+    if (!waiting || *waiting == 0) co_return waiting;
+    co_await peer.loop().sleep(std::chrono::milliseconds{5});
+  }
+  co_return std::uint64_t{0};
+}
+
 // Acknowledges as many messages as wait now, unless consumers take them first.
 Async<Result<std::uint64_t>> drain(AsyncPeer& peer, Queue queue) {
   struct Progress {
@@ -230,12 +242,11 @@ void ReplicatedQueue::await_limits(const std::function<void()>& done) {
   loop_.spawn(await_credit(peer_, queue_), [done](bool) { done(); });
 }
 
-// The keepers expire a message a moment after its put.
 void ReplicatedQueue::count(const Reply<std::uint64_t>& reply) {
-  const bool keeps_none = record().arguments.ttl_ms == 0U || record().arguments.max_length == 0U;
-  loop_.spawn(peer_.poll(queue_), [keeps_none, reply](const Result<std::uint64_t>& waiting) {
-    reply_with_count(reply)(waiting && keeps_none ? Result<std::uint64_t>{0} : waiting);
-  });
+  if (record().arguments.ttl_ms == 0U || record().arguments.max_length == 0U)
+    loop_.spawn(count_after_expiry(peer_, queue_, 2 * batch_grace), reply_with_count(reply));
+  else
+    loop_.spawn(peer_.poll(queue_), reply_with_count(reply));
 }
 
 void ReplicatedQueue::purge(const Reply<std::uint64_t>& reply) {
