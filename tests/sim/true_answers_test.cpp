@@ -6,6 +6,7 @@
 #include "node/engine/api/machine_replica.hpp"
 #include "node/engine/api/queue_opening.hpp"
 #include "node/engine/api/request.hpp"
+#include "overlay/fleet/node_register.hpp"
 
 namespace boato::sim {
 namespace {
@@ -34,6 +35,35 @@ TEST_F(TrueAnswers, AFrozenNodeOfANewOverlayHoldsUpNoDeclaration) {
 
     EXPECT_TRUE(topic) << round << ": " << topic.error().detail;
   }
+}
+
+TEST_F(TrueAnswers, NeitherHalfOfAnEvenSplitDeniesATopicOfTheOther) {
+  EngineSite four{4};
+  four.cut_off({0, 2});
+  four.pass(seconds{30});
+  const auto declares = [&](std::uint32_t peer) {
+    return four.await(peer, open_name_call(four.peer(peer), "t", on_disk, within)).has_value();
+  };
+  const std::uint32_t other = declares(0) ? 1 : 0;
+  ASSERT_TRUE(other == 1 || declares(1));
+
+  EXPECT_EQ(four.await(other, find_name_call(four.peer(other), "t", within)).error().code, Errc::no_quorum);
+  EXPECT_EQ(four.await(1 - other, find_name_call(four.peer(1 - other), "u", within)).error().code,
+            Errc::no_such);
+}
+
+TEST_F(TrueAnswers, ALeafThatHasTriedToDeclareInAMinorityGetsAnswersAfterwards) {
+  const std::uint32_t leaf = site.add_device(true);
+  std::optional<bool> is_declared;
+  start_call<Topic>(site.peer(leaf), open_name_call(site.peer(leaf), "t", on_disk, minutes{1}),
+                    [&](const Result<Topic>& topic) { is_declared = topic.has_value(); });
+  // The leaf fetches the register of nodes for the vote, and gets no later changes.
+  ASSERT_TRUE(site.await([&] { return site.peer(leaf).engine->core().nodes().storage_nodes() > 0; }));
+  site.cut_off({site.parent_of(leaf), leaf});
+  ASSERT_TRUE(site.await([&] { return is_declared.has_value(); }));
+  reconnect();
+
+  EXPECT_EQ(site.await(leaf, find_name_call(site.peer(leaf), "u", within)).error().code, Errc::no_such);
 }
 
 TEST_F(TrueAnswers, AParentThatHasNotNoticedItsCutDeniesNoNameToItsLeaf) {
@@ -70,6 +100,20 @@ TEST_F(TrueAnswers, ATopicThatWasDeclaredOfflineHidesNoPartitions) {
 
   EXPECT_EQ(open(1, "clicks")->partitions(), 4U);
   EXPECT_EQ(blind->partitions(), 4U);
+}
+
+TEST_F(TrueAnswers, PartitionsReplaceAnImplicitTopic) {
+  const Heard& heard = subscribe(1, "site/clicks");
+  const auto former = open(2, "site/clicks");
+  site.pass(seconds{5});
+
+  const auto topic = site.await(0, declare_partitions_call(site.peer(0), "site/clicks", 4, on_disk, within));
+  publish(topic, "click", 8);
+  site.pass(seconds{5});
+
+  EXPECT_EQ(heard.events.size(), 8U);
+  EXPECT_EQ(TopicAccess::publish(*former, bytes("late"), {}).error().code, Errc::closed);
+  EXPECT_EQ(open(2, "site/clicks")->partitions(), 4U);
 }
 
 TEST_F(TrueAnswers, OnlyAnAnswerMakesANameAbsent) {

@@ -34,13 +34,16 @@ bool Reach::bootstrapped() const {
   return peer_.membership.joined() && (peer_.directory.compared() || knows_no_peer);
 }
 
+// The register of a leaf is a snapshot from its last declaration, so a leaf relies on its parent's word.
 std::vector<const NodeEntry*> Reach::counted_nodes() const {
+  if (peer_.self.is_leaf()) return {};
   std::vector<const NodeEntry*> counted = defining_nodes(peer_.nodes);
   std::erase_if(counted, [](const NodeEntry* node) { return node->phase >= wire::NodePhase::stopped; });
   return counted;
 }
 
-// Either half of an even split may be all that is left, so neither is a minority.
+// Either half of an even split may be all that is left, so neither is a minority. Only the half with the
+// oldest storage node can declare topics with replicas, which the other half then misses.
 void Reach::count_nodes() {
   const NodeRegister& nodes = peer_.nodes;
   const NodeEntry* own = nodes.find(peer_.self.id);
@@ -55,7 +58,11 @@ void Reach::count_nodes() {
   peer_.membership.set_last_node(is_last);
   const std::vector<const NodeEntry*> counted = counted_nodes();
   const auto up = std::ranges::count_if(counted, &NodeEntry::up);
-  may_be_minority_ = !met_a_node_ && 2 * up < std::ssize(defining_nodes(nodes));
+  may_be_minority_ = !met_a_node_ && !peer_.self.is_leaf() && 2 * up < std::ssize(defining_nodes(nodes));
+  const auto oldest = std::ranges::min_element(counted, {}, [](const NodeEntry* node) {
+    return std::pair{node->seniority, node->id};
+  });
+  in_younger_half_ = nodes.storage_nodes() > 0 && 2 * up == std::ssize(counted) && up > 0 && !(*oldest)->up();
   if (std::exchange(in_minority_, 2 * up < std::ssize(counted)) && !in_minority_) has_silent_nodes_ = false;
 }
 
@@ -91,8 +98,9 @@ bool Reach::all_neighbours_say(std::uint32_t role) const {
 }
 
 bool Reach::is_out_of_touch(Time now) const {
-  return !peer_.membership.joined() || in_minority_ || may_be_minority_ || doubts_majority ||
-         awaits_overlay(true) || all_neighbours_say(wire::role_out_of_touch) || expects_nodes(now);
+  return !peer_.membership.joined() || in_minority_ || in_younger_half_ || may_be_minority_ ||
+         doubts_majority || awaits_overlay(true) || all_neighbours_say(wire::role_out_of_touch) ||
+         expects_nodes(now);
 }
 
 void Reach::expect_neighbours(Time now) {

@@ -87,6 +87,7 @@ class Reach {
   std::uint64_t told_revision_ = 0;                 // of the link table
   std::uint32_t told_guests_ = 0, told_nodes_ = 0;  // wire::LinkRoles
   bool in_minority_ = false, has_silent_nodes_ = false;
+  bool in_younger_half_ = false;  // It reaches half of the storage nodes, but not the oldest.
   bool may_be_minority_ = false;  // It is one if the stopped nodes have started again.
   bool is_unfounded_ = false;     // No storage node in the register is admitted yet.
   bool met_a_peer_ = false, met_a_node_ = false;
