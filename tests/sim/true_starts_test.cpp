@@ -243,6 +243,44 @@ TEST_F(TrueAnswers, APatternGetsNoOldEventOfATopicWhoseReplicaReturnsLate) {
   EXPECT_THAT(heard.events, ElementsAre("new"));
 }
 
+TEST_F(TrueAnswers, APatternThatJoinsABusyTopicLateHasEveryEventOrAGap) {
+  const std::uint32_t leaf = site.add_device(true);
+  subscribe(1, "site/busy");
+  const auto topic = open(0, "site/busy");
+  restart_cut_off(leaf);
+  const Heard& heard = subscribe(leaf, "site/#");
+  site.pass(seconds{3});
+  site.cut_off({});
+  constexpr std::size_t count = 4000;
+  for (std::size_t event = 0; event < count; ++event) {
+    ASSERT_TRUE(TopicAccess::publish(*topic, bytes("event"), {}));
+    site.pass(milliseconds{2});
+  }
+  site.pass(seconds{30});
+
+  EXPECT_FALSE(heard.events.empty());
+  EXPECT_TRUE(heard.events.size() == count || !heard.gaps.empty()) << heard.events.size();
+}
+
+TEST_F(TrueAnswers, AReplicaThatHasTakenOverSinceTheCallPassesNoOldEvent) {
+  const std::uint32_t leaf = site.add_device(true);
+  Contract single = on_disk;
+  single.replicas = 1;
+  publish(open(0, "site/commands", single), "old", 3);
+  ASSERT_TRUE(open(leaf, "site/commands"));
+  restart_cut_off(leaf);
+  const Heard& heard = subscribe(leaf, "site/#");
+  site.pass(seconds{5});
+  const std::uint32_t former = site.replicas_of("site/commands").front();
+  site.lifecycle().leave(former);
+  site.pass(seconds{15});
+  reconnect();
+  publish(open((former + 1) % 3, "site/commands"), "new");
+  site.pass(seconds{10});
+
+  EXPECT_THAT(heard.events, ElementsAre("new"));
+}
+
 // The number of replicas, and the publisher.
 class CrashAtTheReceipt : public TrueAnswers,
                           public testing::WithParamInterface<std::tuple<std::uint8_t, std::uint32_t>> {};

@@ -18,9 +18,9 @@ bool has_all_arrivals_since(const PeerContext& peer, const TopicState& topic, Ti
   return began <= moment && peer.cache.has_all_since(moment, topic.slot);
 }
 
-// This peer has become a replica since then, so old events have reached it late.
+// This replica has copied the topic from the others since then, so old events have reached it late.
 bool is_newcomer(const TopicState& topic, Time moment) {
-  return topic.replica() && topic.replication->began_as_nominee && topic.replication->transferred_at > moment;
+  return topic.replica() && topic.replication->copied_at > moment;
 }
 
 // Calls f(const ArrivalSpan&) for the cached batches of the stream, and for those that have left the cache.
@@ -88,7 +88,7 @@ PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Tim
   PastPositions past;
   past.is_intact_replica = topic.replica() && topic.replication->is_whole() && !topic.replication->lost;
   past.number = number_at(peer, topic, earliest);
-  if (is_newcomer(topic, latest)) latest = topic.replication->transferred_at + Duration{1};
+  if (is_newcomer(topic, latest)) latest = topic.replication->copied_at + Duration{1};
   topic.streams.each([&](StreamIndex index, const Stream&) {
     PastPosition position = position_at(peer, topic, index, latest);
     if (earliest < latest) position.least = position_at(peer, topic, index, earliest).least;

@@ -112,6 +112,7 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
   topic.multicast.set_left_to_replica([&r](auto... args) { return r.catch_up->takes_over(args...); });
   if (!topic.is_channel()) peer_.replicas_opened.insert(topic.tag);
   r.began_as_nominee = nominated && !stored && !r.set.has(self.id);
+  r.is_unfilled = !stored && (r.number > 1 || !r.set.has(self.id));
   start_reconfiguration_machine(now, topic, record);
   if (stored && !stored->order.empty() && !stored->genesis.starts_with(text(record.genesis)))
     discard_voter_journal(topic);
@@ -327,7 +328,7 @@ void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
   if (transfer.number() != r.number || (r.is_whole() ? transfer.lacks_witnesses() : !transfer.done())) return;
   r.catch_up->set_former_replicas({});
   if (std::exchange(r.whole, r.number) == r.number) return topic.history_server->transfer.reset();
-  r.transferred_at = now;
+  if (std::exchange(r.is_unfilled, false) || r.lost) r.copied_at = now;
   if (std::exchange(r.lost, false)) resume_acknowledging(topic);
   if (topic.ended) topics_.schedule_sequencer(topic);
   topic.history_server->transfer.reset();
