@@ -17,11 +17,11 @@ void LogReplay::add_cached(const MissedEvents& events) {
   for (const MissedEvents& later : take_cached()) extend_cut(later);
 }
 
-// The range of a stream also covers the events in between, which a filter has rejected.
+// A range also covers the events in between, which a filter has rejected. Each cut costs a reader of its own.
 void LogReplay::extend_cut(const MissedEvents& events) {
   const bool numbered = events.number > 0;
   const auto takes_them = [&](const Cut& cut) {
-    return numbered ? cut.numbers && cut.numbers->last.raw() + 1 == events.number : !cut.numbers;
+    return numbered ? cut.numbers && cut.numbers->last.raw() < events.number : !cut.numbers;
   };
   const std::size_t being_read = reader_ == ReaderId{} ? 0 : 1;
   if (cuts_.size() <= being_read || !takes_them(cuts_.back())) cuts_.emplace_back();
