@@ -188,8 +188,6 @@ void StartGate::drop_oldest() {
 
 void StartGate::on_late_start(DeliveryStart skipped) {
   if (!is_reliable_) return;
-  if (!has_replicas_)
-    for (const StreamKey& stream : opened_) skipped.streams.erase(tag_of(stream));
   skipped_.merge(skipped.streams);
   skipped_number_ = skipped.number;
 }
@@ -235,11 +233,11 @@ bool StartGate::take_long_wait(Time now) {
   return held_since_ <= now - gate_wait_told_after && !std::exchange(has_told_wait_, true);
 }
 
-void StartGate::review(Time now, Time repairable_since) {
+void StartGate::review(Time now, Time repairable_since, Time repairable_until) {
   calm_since_ = needs_evidence() ? never : std::max(std::min(calm_since_, now), repairable_since);
   const Duration patience = evidence_ ? used_gate_opens_after : gate_opens_after;
-  is_open_ =
-      is_open_ || (calm_since_ <= now - patience && now - called_at_ >= retention_ + 2 * gate_opens_after);
+  is_open_ = is_open_ || (calm_since_ <= repairable_until - patience &&
+                          now - called_at_ >= retention_ + 2 * gate_opens_after);
 }
 
 }  // namespace boato

@@ -66,9 +66,9 @@ class StartGate {
   [[nodiscard]] bool take_long_wait(Time now);
   [[nodiscard]] bool holds_items() const { return !held_.empty(); }
 
-  // Since `repairable_since` at the earliest, repair can find every old event. The gate opens for good after
+  // Between the two times, repair could find every old event. The gate opens for good after
   // a while of that, and once the caches have dropped every event that is older than the call.
-  void review(Time now, Time repairable_since);
+  void review(Time now, Time repairable_since, Time repairable_until);
   [[nodiscard]] bool is_open() const { return is_open_; }
 
  private:

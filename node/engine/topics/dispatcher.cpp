@@ -158,7 +158,10 @@ void Dispatcher::note_start(const Route& route, Feed& feed) {
   const Time called_at = feed.start->called_at;
   const bool was_in_touch = core_.in_touch_since() <= called_at + joins_within;
   if (common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within)) return;
-  gate->on_late_start(core_.delivery_start(route.tag));
+  DeliveryStart start = core_.delivery_start(route.tag);
+  // A total order misses no number after its start, wherever the streams have begun.
+  if (wire::is_total(feed.order().value_or(subscriptions_.contract_order(route.tag)))) start.streams.clear();
+  gate->on_late_start(std::move(start));
   follow_gate(route, feed, *gate);
 }
 

@@ -53,6 +53,7 @@ bool StartWatch::process_pending(Time now) {
   if (has_asked) std::erase_if(waiting_, [&](Feed* feed) { return !serve(now, *feed); });
   if (!watched_.empty() && now >= review_at_) {
     review_at_ = now + gates_reviewed_every;
+    review_contact(now);
     std::erase_if(watched_, [&](Feed* feed) { return !waiting_.contains(feed) && review(now, *feed); });
   }
   return had_work && has_asked;
@@ -111,17 +112,26 @@ bool StartWatch::can_repair(TopicTag tag) const {
                                 record->replicas.quorum());
 }
 
+// A leaf can take minutes to notice that its parent has died.
+void StartWatch::review_contact(Time now) {
+  const LinkInfo* parent = core_.links().parent();
+  if (const LinkId id = parent ? parent->id : LinkId{}; std::exchange(parent_, id) != id) parent_since_ = now;
+  in_touch_since_ = std::max(core_.in_touch_since(), parent_since_);
+  in_touch_until_ = parent ? parent->last_heard : now;
+}
+
 bool StartWatch::review(Time now, Feed& feed) {
   SubscriptionStart& start = *feed.start;
   if (start.gates_replicated && (feed.wildcard() || !start.gates.empty()) &&
-      std::max(start.called_at, core_.in_touch_since()) <= now - subscription_young_for) {
+      std::max(start.called_at, in_touch_since_) <= in_touch_until_ - subscription_young_for) {
     // The old events of a topic that is not ready yet are still to come.
     for (const SubscriptionTable::ReadyWait& wait : subscriptions_.ready_waits())
       if (wait.feed == &feed) dispatcher_.find_or_add_gate(feed, wait.tag);
     start.gates_replicated = false;
   }
   start.gates_others = start.gates_replicated || now - start.called_at < cached_events_last_for;
-  for (auto& [tag, gate] : start.gates) gate.review(now, can_repair(tag) ? core_.in_touch_since() : never);
+  for (auto& [tag, gate] : start.gates)
+    gate.review(now, can_repair(tag) ? in_touch_since_ : never, in_touch_until_);
   if (start.gates_others) return false;
   std::erase_if(start.gates, [&](const auto& entry) {
     return entry.second.is_open() || !subscriptions_.find_route(entry.first);

@@ -31,6 +31,7 @@ class StartWatch {
   // True: a gate of the feed still waits for evidence, or owes a gap.
   bool serve(Time now, Feed& feed);
   void serve_gate(Time now, Feed& feed, TopicTag tag, StartGate& gate);
+  void review_contact(Time now);
   // True: the feed needs no gate any more.
   bool review(Time now, Feed& feed);
   [[nodiscard]] bool can_repair(TopicTag tag) const;
@@ -42,6 +43,9 @@ class StartWatch {
   StartSurvey survey_{core_, *common_.clock};
   std::set<Feed*, Feed::Older> watched_, waiting_;
   Time review_at_{};
+  LinkId parent_;
+  Time parent_since_{};
+  Time in_touch_since_ = never, in_touch_until_{};  // as of the last review
 };
 
 }  // namespace boato
