@@ -43,9 +43,9 @@ def may_be_in_memory(record, topic):
 
 
 def lacks_quorum_in_memory(record, topic, at):
-    """A topic in memory has no quorum for a hand-over after one replica is lost for good and another has restarted."""
+    """A topic in memory has no quorum for a hand-over while one replica is down and another has restarted."""
     ended = [run for run in record.nodes if run.ended < at and run.peer in record.replicas.get(topic, ())]
-    lost = {run.peer for run in ended if run.back == NEVER}
+    lost = {run.peer for run in ended if run.back > at}
     restarted = {run.peer for run in ended} - lost
     return bool(lost and restarted) and may_be_in_memory(record, topic)
 

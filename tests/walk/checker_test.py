@@ -392,6 +392,16 @@ class Checking(unittest.TestCase):
             self.record.replicas["t"] = set(replicas)
             self.expect(*rules)
 
+    def test_a_replica_that_returns_after_a_hand_over_was_down_for_it(self):
+        self.create(TOTAL)
+        self.record.replicas["t"] = set(PEERS)
+        self.a.code, self.a.signalled, self.a.ended, self.a.unfinished = 6, True, 100, ("t",)
+        self.kill(self.b)
+        self.kill(self.c)
+        self.expect("node")
+        self.b.back = 101
+        self.expect()
+
     def test_one_replica_that_restarts_and_is_then_lost_leaves_a_quorum(self):
         self.create(TOTAL)
         self.record.replicas["t"] = set(PEERS)

@@ -305,7 +305,8 @@ class Walk:
         for name in names:
             if not ending.trouble and not self.until(lambda: delivered(name)):
                 ending.trouble = f"no event from {name} is acknowledged and delivered at {reader.run.name}"
-        agreed()
+        if not ending.trouble and not self.until(agreed):  # the set of replicas may have grown meanwhile
+            ending.trouble = "the nodes no longer agree on the topic"
         if not ending.trouble and checker.Topic(self.record, topic).contract.disk:
             for kind in ("durable", "history"):
                 if not self.until(lambda: self.read(names[0], topic, kind, final=True).complete):

@@ -71,6 +71,9 @@ class Starts:
         """True if each subscriber must get the event or a gap, whatever has happened to its publisher."""
         if self.topic.contract.reliability == "unreliable" or self.life_of(event, NEVER) != self.topic.ending.mark:
             return False
+        if any(removal.answer == "done" and removal.view.mark == event.view.mark == IMPLICIT
+               and removal.ended > event.began for removal in self.topic.removals):
+            return False  # a subscriber may never hear of an implicit topic that is removed
         if event.receipt["level"] in QUORUM_LEVELS or event.payload in self.from_outboxes or event.run.ended == NEVER:
             return True
         # Unless it was asked for, `accepted` claims that nobody subscribes. A blank first node cannot know that.

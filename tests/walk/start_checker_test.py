@@ -54,6 +54,15 @@ class Starts(unittest.TestCase):
             self.deliver(event)
             self.expect("old")
 
+    def test_only_a_later_removal_excuses_an_event_of_an_implicit_topic(self):
+        removal = Change("w/t", self.publisher, View(IMPLICIT), self.tick(), self.tick(), "done")
+        self.record.changes.append(removal)
+        self.subscribe("w/+")
+        self.publish()
+        self.expect("missed")
+        removal.ended = self.tick()
+        self.expect()
+
     def test_an_event_may_be_in_transit_for_a_second(self):
         event = self.publish()
         self.subscribe()
