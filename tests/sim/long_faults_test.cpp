@@ -92,31 +92,25 @@ TEST(ProgramWorld, APublisherThatIsCutOffBeyondTheRetentionGetsAnswers) {
   EXPECT_TRUE(report.good()) << to_text(report);
 }
 
-// Long worlds with programs and devices that have found a fault.
-class SavedProgramWorld : public testing::TestWithParam<std::uint64_t> {};
+// Long worlds with programs that have found a fault: the seed, and whether the world has devices.
+class SavedProgramWorld : public testing::TestWithParam<std::tuple<std::uint64_t, bool>> {};
 
 TEST_P(SavedProgramWorld, BreaksNoRule) {
-  const std::uint64_t seed = GetParam();
+  const auto [seed, has_devices] = GetParam();
   SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = seed < 1000 ? 9U : 12U};
-  options.devices = true;
+  options.devices = has_devices;
   const Report report = play_programs(with_programs(swarm_scenario(seed, options), seed), {.seed = seed});
 
   EXPECT_TRUE(report.good()) << to_text(report);
   EXPECT_GT(report.figures.get("deliveries"), 0);
 }
-INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorld,
-                         testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320, 7279));
-
-class SavedProgramWorldOfNodes : public testing::TestWithParam<std::uint64_t> {};
-
-TEST_P(SavedProgramWorldOfNodes, BreaksNoRule) {
-  const std::uint64_t seed = GetParam();
-  const SwarmOptions options{.long_faults = true, .peers_min = 5, .peers_max = 12};
-  const Report report = play_programs(with_programs(swarm_scenario(seed, options), seed), {.seed = seed});
-
-  EXPECT_TRUE(report.good()) << to_text(report);
-}
-INSTANTIATE_TEST_SUITE_P(Seeds, SavedProgramWorldOfNodes, testing::Values(4022, 8137, 8171, 8223));
+INSTANTIATE_TEST_SUITE_P(DeviceSeeds, SavedProgramWorld,
+                         testing::Combine(testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320,
+                                                          7279, 20128, 20152, 20212, 20228, 20305),
+                                          testing::Values(true)));
+INSTANTIATE_TEST_SUITE_P(NodeSeeds, SavedProgramWorld,
+                         testing::Combine(testing::Values(4022, 8137, 8171, 8223, 20485),
+                                          testing::Values(false)));
 
 TEST(ProgramWorld, ASeedReplaysExactly) {
   const Report first = play_program_world(2), second = play_program_world(2);

@@ -37,6 +37,10 @@ std::pair<std::uint64_t, std::uint64_t> configurations_and_copies(const Cluster&
     // A nominee copies the topic before the configuration changes.
     for (const SimPeer& peer : cluster.peers) copies += cluster.replicas.stores(peer, topic) ? 1 : 0;
   }
+  // The topics of programs are in no catalog.
+  for (const SimPeer& peer : cluster.peers)
+    if (peer.up() && cluster.topics.size() == 0)
+      peer.core().directory().each([&](const TopicRecord& record) { sum += record.configuration(); });
   return {sum, copies};
 }
 
