@@ -126,7 +126,7 @@ ApiCall<Topic> declare_partitions_call(PeerCommon& peer, std::string name, std::
     co_return Error{Errc::not_allowed,
                     "a prefix topic, a topic in a domain or a topic under boato/ cannot have partitions"};
   const PeerCore& core = peer.engine->core();
-  if (existing->count == 0 && (is_declared_topic(core, name) || core.domains().prefix_of(name)))
+  if (existing->count == 0 && (core.directory().find(name) || core.domains().prefix_of(name)))
     co_return Error{Errc::conflict,
                     name + " already exists without partitions: remove it first, or choose another name"};
   const PartitionLayout layout = existing->count > 0 ? *existing : PartitionLayout{count, count, true};
@@ -136,12 +136,6 @@ ApiCall<Topic> declare_partitions_call(PeerCommon& peer, std::string name, std::
     const std::string part = layout.name_of(name, index);
     const auto declared = co_await open_topic_call(peer, part, each, within);
     if (!declared) co_return declared;
-  }
-  // A publisher of an implicit topic of that name might not notice the partitions, but it does notice a
-  // removal.
-  if (existing->count == 0 && layout.split && core.directory().find(name)) {
-    const auto removed = co_await remove_topic_call(peer, name);
-    if (!removed && removed.error().code != Errc::no_such) co_return removed.error();
   }
   co_return co_await open_with_router(peer, name, nullptr, within);
 }

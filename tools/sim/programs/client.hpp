@@ -34,7 +34,9 @@ class Client : public Program {
   [[nodiscard]] std::string who() const { return "peer " + std::to_string(process_.peer); }
   // Waits for a random time around the plan's pace.
   Async<> rest(Duration::rep paces = 1) {
-    return sleep(draw_between(rng_, Duration{0}, 2 * paces * stage_.plan().pace()));
+    const Duration drawn = draw_between(rng_, Duration{0}, 2 * paces * stage_.plan().pace());
+    // A client that began its work later would have no time to finish it.
+    return sleep(stage_.is_working() ? std::min(drawn, stage_.plan().work_ends() - stage_.now()) : drawn);
   }
   // Repeats a call until it succeeds. It must do so soon after the faults.
   template <class T>

@@ -92,7 +92,9 @@ void EventSubscriber::choose_start(const std::string& name, Rng& habits) {
 Async<> EventSubscriber::run() {
   for (const EventTopicSpec& spec : event_topics) {
     const auto declare = [&] { return declare_event_topic(peer_, spec); };
-    if (!is_hasty_ && (!wanted_.topic || wanted_.topic == &spec))
+    // A first use of the name would make an implicit topic, which partitions cannot replace.
+    const bool must_declare = spec.partitions > 0 && wanted_.topic == &spec && !oracle_.is_declared(spec);
+    if (must_declare || (!is_hasty_ && (!wanted_.topic || wanted_.topic == &spec)))
       co_await insist<Topic>("declare a topic", declare);
   }
   if (!is_hasty_) co_await rest(10);
