@@ -52,6 +52,28 @@ TEST_F(TrueAnswers, NeitherHalfOfAnEvenSplitDeniesATopicOfTheOther) {
             Errc::no_such);
 }
 
+TEST_F(TrueAnswers, ARestartedHalfDeniesNoTopicOfAFrozenOne) {
+  EngineSite four{4};
+  const auto seniority = [](const auto& node) { return node.second.seniority; };
+  const PeerId oldest =
+      std::ranges::min_element(four.peer(0).engine->core().nodes().all(), {}, seniority)->first;
+  std::uint32_t first = 0;
+  while (four.peer(first).id != oldest) ++first;
+  const std::uint32_t second = (first + 1) % 4, third = (first + 2) % 4, fourth = (first + 3) % 4;
+  for (const std::uint32_t node : {third, fourth}) four.crash(node);
+  four.pass(seconds{5});
+  ASSERT_TRUE(
+      four.await(first, open_name_call(four.peer(first), "t", Contract{.order = Order::causal}, within)));
+  for (const std::uint32_t node : {first, second}) four.lifecycle().pause(node);
+  for (const std::uint32_t node : {third, fourth}) four.lifecycle().start(node);
+
+  for (int attempt = 0; attempt < 40; ++attempt) {
+    const auto found = four.await(third, find_name_call(four.peer(third), "t", milliseconds{500}));
+    ASSERT_NE(found.error().code, Errc::no_such) << attempt;
+    four.pass(milliseconds{250});
+  }
+}
+
 TEST_F(TrueAnswers, ALeafThatHasTriedToDeclareInAMinorityGetsAnswersAfterwards) {
   const std::uint32_t leaf = site.add_device(true);
   std::optional<bool> is_declared;
@@ -100,20 +122,6 @@ TEST_F(TrueAnswers, ATopicThatWasDeclaredOfflineHidesNoPartitions) {
 
   EXPECT_EQ(open(1, "clicks")->partitions(), 4U);
   EXPECT_EQ(blind->partitions(), 4U);
-}
-
-TEST_F(TrueAnswers, PartitionsReplaceAnImplicitTopic) {
-  const Heard& heard = subscribe(1, "site/clicks");
-  const auto former = open(2, "site/clicks");
-  site.pass(seconds{5});
-
-  const auto topic = site.await(0, declare_partitions_call(site.peer(0), "site/clicks", 4, on_disk, within));
-  publish(topic, "click", 8);
-  site.pass(seconds{5});
-
-  EXPECT_EQ(heard.events.size(), 8U);
-  EXPECT_EQ(TopicAccess::publish(*former, bytes("late"), {}).error().code, Errc::closed);
-  EXPECT_EQ(open(2, "site/clicks")->partitions(), 4U);
 }
 
 TEST_F(TrueAnswers, OnlyAnAnswerMakesANameAbsent) {

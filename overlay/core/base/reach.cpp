@@ -42,8 +42,15 @@ std::vector<const NodeEntry*> Reach::counted_nodes() const {
   return counted;
 }
 
-// Either half of an even split may be all that is left, so neither is a minority. Only the half with the
-// oldest storage node can declare topics with replicas, which the other half then misses.
+bool Reach::is_younger_half(const std::vector<const NodeEntry*>& nodes,
+                            const std::function<bool(const NodeEntry*)>& belongs) const {
+  if (nodes.empty() || peer_.nodes.storage_nodes() == 0) return false;
+  const auto age = [](const NodeEntry* node) { return std::pair{node->seniority, node->id}; };
+  return 2 * std::ranges::count_if(nodes, belongs) == std::ssize(nodes) &&
+         !belongs(std::ranges::min(nodes, {}, age));
+}
+
+// Either half of an even split may be all that is left, so neither is a minority.
 void Reach::count_nodes() {
   const NodeRegister& nodes = peer_.nodes;
   const NodeEntry* own = nodes.find(peer_.self.id);
@@ -59,10 +66,7 @@ void Reach::count_nodes() {
   const std::vector<const NodeEntry*> counted = counted_nodes();
   const auto up = std::ranges::count_if(counted, &NodeEntry::up);
   may_be_minority_ = !met_a_node_ && !peer_.self.is_leaf() && 2 * up < std::ssize(defining_nodes(nodes));
-  const auto oldest = std::ranges::min_element(counted, {}, [](const NodeEntry* node) {
-    return std::pair{node->seniority, node->id};
-  });
-  in_younger_half_ = nodes.storage_nodes() > 0 && 2 * up == std::ssize(counted) && up > 0 && !(*oldest)->up();
+  in_younger_half_ = is_younger_half(counted, &NodeEntry::up);
   if (std::exchange(in_minority_, 2 * up < std::ssize(counted)) && !in_minority_) has_silent_nodes_ = false;
 }
 

@@ -19,6 +19,7 @@
 #include "overlay/membership/membership.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 namespace boato {
@@ -56,6 +57,10 @@ class Reach {
   [[nodiscard]] bool has_met_a_peer() const { return met_a_peer_; }
   // The nodes of which this peer must reach half, by rising id.
   [[nodiscard]] std::vector<const NodeEntry*> counted_nodes() const;
+  // Exactly half of the nodes belong to this side, and the oldest does not. Only the other side can then
+  // declare topics with replicas.
+  [[nodiscard]] bool is_younger_half(const std::vector<const NodeEntry*>& nodes,
+                                     const std::function<bool(const NodeEntry*)>& belongs) const;
 
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);

@@ -34,17 +34,21 @@ void MajorityCheck::on_nodes_changed(Time now) {
 
 void MajorityCheck::review(Time now) {
   if (!peer_.reach.doubts_majority) return;
-  std::size_t counted = 0, reached = 0;
+  std::size_t reached = 0;
   std::vector<const NodeEntry*> unreached;
-  for (const NodeEntry* node : peer_.reach.counted_nodes()) {
-    ++counted;
-    if (node->id == peer_.self.id || peer_.links.find(node->id))
+  const auto is_reached = [&](const NodeEntry* node) {
+    return node->id == peer_.self.id || peer_.links.find(node->id);
+  };
+  const std::vector<const NodeEntry*> nodes = peer_.reach.counted_nodes();
+  for (const NodeEntry* node : nodes) {
+    if (is_reached(node))
       ++reached;
     else if (node->up() && !node->addresses.empty())
       unreached.push_back(node);
   }
-  const bool has_majority = reached >= std::min((counted + 1) / 2, majority_links_max);
-  has_had_majority_ = has_had_majority_ || (has_majority && counted > 2);
+  const bool has_majority = reached >= std::min((nodes.size() + 1) / 2, majority_links_max) &&
+                            !peer_.reach.is_younger_half(nodes, is_reached);
+  has_had_majority_ = has_had_majority_ || (has_majority && nodes.size() > 2);
   peer_.reach.doubts_majority = !has_majority && !unreached.empty();
   if (!peer_.reach.doubts_majority || now < probe_at_) return;
   probe_at_ = now + majority_probes_every;
