@@ -104,8 +104,7 @@ void PastReader::report_stream_limit(const wire::BatchView& batch, Effects& fx) 
 }
 
 void PastReader::on_log_end(const PeerId& replica, std::uint64_t number) {
-  if (const auto index = state_.set.index_of(replica); index && !state_.start.minority)
-    parts_->starts.on_log_end(*index, number);
+  if (const auto index = state_.set.index_of(replica)) parts_->starts.on_log_end(*index, number);
 }
 
 void PastReader::on_known_number(Time now, std::uint64_t number) {

@@ -29,6 +29,7 @@ class PastReader {
   ~PastReader();
 
   [[nodiscard]] const std::string& where() const { return state_.where; }
+  [[nodiscard]] bool reads_minority() const { return state_.start.minority; }
   [[nodiscard]] ReaderId id() const { return state_.id; }
   // Call it before begin(). The reader continues these streams after `upto`, and reads all others whole.
   void go_on_behind(std::span<const StreamSpan> taken);

@@ -138,9 +138,13 @@ void HistoryRouter::route_answer(Time now, const LinkInfo& from, const M& messag
 }
 
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastTell& message, std::uint64_t log_end) {
-  if (TopicState* channel = topics_.edit(message.topic); channel && channel->is_channel())
-    if (Reading* reading = channel->readers.find(ReaderId{message.reader}))
-      reading->reader.on_log_end(from.peer, log_end);
+  TopicState* read = topics_.edit(message.topic);
+  if (Reading* reading = read && read->replication ? read->readers.find(ReaderId{message.reader}) : nullptr;
+      reading && !reading->reader.reads_minority()) {
+    // The sender may no longer be a replica. The reader asks anew when the directory has the new ones.
+    if (message.configuration > read->replication->number) return;
+    reading->reader.on_log_end(from.peer, log_end);
+  }
   TopicState* topic = message.reader == wire::heir_reader ? topics_.edit(message.topic) : nullptr;
   if (topic && topic->history_server && topic->history_server->coverage) {
     std::vector<StreamSpan> frontiers;

@@ -30,6 +30,10 @@ std::uint64_t unlisted_log_end(const TopicState& channel) {
   const OrderVoter* voter = channel.application_topic().voter();
   if (!voter || BOATO_MUTANT(mutant::history_ends_at_stored_announcements)) return 0;
   const OrderLog& log = voter->log();
+  // The next voters may have given any number without this one.
+  if (const auto seats = log.seats(log.whole());
+      !seats.empty() && seats.back().seats.number > channel.replication->number)
+    return UINT64_MAX;
   const auto last_number = [&](std::uint64_t lsn) {
     return log.number_at(std::max(lsn, log.base()) + 1) - 1;
   };
