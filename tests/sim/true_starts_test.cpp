@@ -262,6 +262,20 @@ TEST_F(TrueAnswers, APatternThatJoinsABusyTopicLateHasEveryEventOrAGap) {
   EXPECT_TRUE(heard.events.size() == count || !heard.gaps.empty()) << heard.events.size();
 }
 
+TEST_F(TrueAnswers, ALateStartGivesTheOnlyEventOfANewPublisherOrAGap) {
+  const std::uint32_t leaf = site.add_device(true);
+  ASSERT_TRUE(open(0, "site/commands", on_disk));
+  const std::uint32_t publisher = site.add_device(true);
+  restart_cut_off(leaf);
+  const Heard& heard = subscribe(leaf, "site/#");
+  site.pass(seconds{15});
+  publish(open(publisher, "site/commands"), "meanwhile");
+  site.pass(seconds{5});
+  reconnect();
+
+  EXPECT_EQ(heard.events.size() + heard.gaps.size(), 1U);
+}
+
 TEST_F(TrueAnswers, AReplicaThatHasTakenOverSinceTheCallPassesNoOldEvent) {
   const std::uint32_t leaf = site.add_device(true);
   Contract single = on_disk;

@@ -37,8 +37,8 @@ std::size_t held_cost(const StartGate::Held& held) {
 
 }  // namespace
 
-StartGate::StartGate(const Self& self, const TopicRecord& record, Time called_at)
-    : self_{self}, called_at_{called_at} {
+StartGate::StartGate(const Self& self, const TopicRecord& record, Time called_at, std::uint64_t called_us)
+    : self_{self}, called_at_{called_at}, called_us_{called_us} {
   reset(record);
 }
 
@@ -60,20 +60,28 @@ void StartGate::reset(const TopicRecord& record) {
   is_reliable_ = record.contract.reliability != Reliability::unreliable;
   is_open_ = (held_.empty() && !is_reliable_) || BOATO_MUTANT(mutant::old_events_pass_the_gate);
   evidence_.reset();
+  first_number_ = 0;
   asked_about_.clear();
   calm_since_ = never;
 }
 
 // A clock spares a question, or causes a gap, but never drops an event in silence. The time of the call is
-// derived from the monotonic clock, because a device sets its wall clock when it gets a network.
+// also derived from the monotonic clock, because a device sets its wall clock when it gets a network. If that
+// clock has been set back, either reading may be the right one.
 std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, const Held& events,
                                                       std::uint64_t time_us) {
   const auto& delivery = std::get<Delivery>(events.item);
   const StreamKey stream = stream_of_batch(delivery);
   const bool is_live = delivery.hops > 0 || stream == StreamKey{self_.id, self_.incarnation};
   const Duration age{static_cast<Duration::rep>(clock.wall_us() - time_us)};
-  const bool seems_old = age > clock.now() - called_at_ + (is_live ? in_transit_for : Duration{0});
-  if ((is_live || !has_replicas_) && !seems_old && age >= -clock_lead_max) return StartEvidence::Bounds{};
+  const Duration since_call =
+      std::min(clock.now() - called_at_, Duration{static_cast<Duration::rep>(clock.wall_us() - called_us_)});
+  const bool seems_old = age > since_call + (is_live ? in_transit_for : Duration{0});
+  if ((is_live || !has_replicas_) && !seems_old && age >= -clock_lead_max) {
+    // The publisher's clock may be ahead. In a total order, its old event would open the gate for all.
+    const Seq old = evidence_ ? evidence_->of(tag_of(stream)).value_or(StartEvidence::Bounds{}).least : Seq{};
+    return StartEvidence::Bounds{old, old};
+  }
   // The outbox sends the events of earlier processes, which have all ended before the call.
   if (stream.publisher == self_.id && stream.incarnation < self_.incarnation &&
       (self_.flags & wire::flag_outbox) != 0)
@@ -140,6 +148,7 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   opened_.insert(stream);
   // Whatever follows a new event in a total order is new.
   is_open_ = delivery.number > 0 && wire::is_total(delivery.order);
+  if (is_open_) first_number_ = delivery.number + (events.index - delivery.index) + dropped;
   return dropped;
 }
 
@@ -214,6 +223,8 @@ std::deque<StartGate::Held> StartGate::take_judgeable() {
 // A start position of a stream that no witness knows stands for no event.
 bool StartGate::take_gap(Time now) {
   if (evidence_ && evidence_->is_complete) {
+    // A total order skips no number after its first one, wherever the streams have begun.
+    if (first_number_ > 0 && evidence_->number >= first_number_ - 1) skipped_.clear();
     owes_gap_ = std::exchange(skipped_number_, 0) > evidence_->number.value_or(0) || owes_gap_;
     for (const auto& [stream, upto] : std::exchange(skipped_, {})) {
       const auto known = evidence_->streams.find(stream);

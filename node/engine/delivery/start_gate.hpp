@@ -38,7 +38,7 @@ class StartGate {
     Time held_at = never;
   };
 
-  StartGate(const Self& self, const TopicRecord& record, Time called_at);
+  StartGate(const Self& self, const TopicRecord& record, Time called_at, std::uint64_t called_us);
 
   // The topic has another contract, so the evidence must be gathered again.
   void reset(const TopicRecord& record);
@@ -91,6 +91,7 @@ class StartGate {
 
   const Self& self_;
   const Time called_at_;
+  const std::uint64_t called_us_;  // by the wall clock
   TopicId topic_;
   bool is_reliable_ = true, has_replicas_ = false, orders_streams_ = false, is_open_ = false;
   Duration retention_{0};  // of the caches, in a topic without replicas
@@ -101,6 +102,7 @@ class StartGate {
   Time held_since_ = never, calm_since_ = never, gap_told_at_ = never, next_gap_at_ = never;
   std::map<StreamTag, Seq> skipped_;  // The subscription gets none of these events, whatever their age.
   std::uint64_t skipped_number_ = 0;  // The same for a total order.
+  std::uint64_t first_number_ = 0;    // that has passed, in a total order
   std::shared_ptr<StartEvidence> evidence_;
   std::uint64_t judged_revision_ = 0;
   bool owes_gap_ = false, has_told_wait_ = false, has_overflowed_ = false;

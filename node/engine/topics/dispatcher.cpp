@@ -108,7 +108,7 @@ StartGate* Dispatcher::find_or_add_gate(Feed& feed, TopicTag tag) const {
   if (gate == start.gates.end()) {
     const TopicRecord* record = start.gates_others ? core_.directory().find(tag) : nullptr;
     if (!record || (!record->replicas.empty() && !start.gates_replicated)) return nullptr;
-    gate = start.gates.try_emplace(tag, core_.self(), *record, start.called_at).first;
+    gate = start.gates.try_emplace(tag, core_.self(), *record, start.called_at, start.called_us).first;
   }
   return &gate->second;
 }
@@ -158,10 +158,7 @@ void Dispatcher::note_start(const Route& route, Feed& feed) {
   const Time called_at = feed.start->called_at;
   const bool was_in_touch = core_.in_touch_since() <= called_at + joins_within;
   if (common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within)) return;
-  DeliveryStart start = core_.delivery_start(route.tag);
-  // A total order misses no number after its start, wherever the streams have begun.
-  if (wire::is_total(feed.order().value_or(subscriptions_.contract_order(route.tag)))) start.streams.clear();
-  gate->on_late_start(std::move(start));
+  gate->on_late_start(core_.delivery_start(route.tag));
   follow_gate(route, feed, *gate);
 }
 

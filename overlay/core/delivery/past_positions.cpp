@@ -68,7 +68,9 @@ std::optional<std::uint64_t> number_at(const PeerContext& peer, const TopicState
         later += SeqRange{span.first, std::min(span.last, decided)}.count();
     });
   });
-  const std::uint64_t newest = topic.voter()->view().number;
+  // An entry whose payload has not arrived yet has no date.
+  const OrderLog& log = topic.voter()->log();
+  const std::uint64_t newest = log.number_at(std::clamp(log.whole(), log.base(), log.committed()) + 1) - 1;
   return is_exact ? std::optional{newest - std::min(newest, later)} : std::nullopt;
 }
 
@@ -89,10 +91,11 @@ PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Tim
   past.is_intact_replica = topic.replica() && topic.replication->is_whole() && !topic.replication->lost;
   past.number = number_at(peer, topic, earliest);
   if (is_newcomer(topic, latest)) latest = topic.replication->copied_at + Duration{1};
-  topic.streams.each([&](StreamIndex index, const Stream&) {
+  topic.streams.each([&](StreamIndex index, const Stream& stream) {
     PastPosition position = position_at(peer, topic, index, latest);
     if (earliest < latest) position.least = position_at(peer, topic, index, earliest).least;
-    if (position.most > Seq{} || position.stream == topic.multicast.own_tag())
+    // A stream that has begun since then is listed too, because a late start may have skipped its events.
+    if (stream.highest() > Seq{} || position.stream == topic.multicast.own_tag())
       past.streams.push_back({position.stream, std::min(position.least, position.most), position.most});
   });
   // A replica in memory learns tombstones from others, without their time.
