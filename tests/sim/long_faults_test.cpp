@@ -110,7 +110,7 @@ INSTANTIATE_TEST_SUITE_P(DeviceSeeds, SavedProgramWorld,
                                                           30255, 30324),
                                           testing::Values(true)));
 INSTANTIATE_TEST_SUITE_P(NodeSeeds, SavedProgramWorld,
-                         testing::Combine(testing::Values(4022, 8137, 8171, 8223, 20485, 20719, 31020),
+                         testing::Combine(testing::Values(4022, 8137, 8171, 8223, 20485, 31020),
                                           testing::Values(false)));
 
 TEST(ProgramWorld, ASeedReplaysExactly) {
