@@ -180,7 +180,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {566, "order", "publishers of a centralised topic send to everybody", "centralised", 1},
       {567, "order", "weaker readers of total-causal see uncommitted events", "glances", 3},
       {568, "order", "subscribers of a restarted voter begin at 1", "returning-voters", 1},
-      {569, "order", "a history ends before numbers that are not announced yet", "unsynced-numbers", 0},
+      {569, "order", "a history ends before unannounced numbers", "unannounced", 1},
       {509, "sequencer", "announces events that only one replica holds", "uniform", 1},
       {561, "uniform", "delivers events that no quorum holds", "uniform", 1},
       {563, "uniform", "a missed commit notice is not requested", "uniform-joiners", 0},
