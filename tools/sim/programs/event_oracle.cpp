@@ -76,6 +76,9 @@ void EventOracle::on_item(Subscribed& reading, const Item& item) {
   stage_.log(reading.process, reading.label + " gets " + std::string{to_string(status->kind)} + " " +
                                   status->topic + " " + status->detail);
   if (status->kind == Status::Kind::lagging) stage_.count("lags");
+  if (status->kind == Status::Kind::topic_refused &&
+      status->detail.find(" was declared: ") != std::string::npos)
+    reading.declared_at.try_emplace(status->topic, stage_.now());
   if (status->kind == Status::Kind::ready) on_ready(reading, status->topic);
 }
 
@@ -149,7 +152,11 @@ void EventOracle::check_gaps(const Subscribed& reading) {
                                   (reading.first_number || published.acknowledged_at >= reading.called_at));
     }
     if (!is_on_disk || has_missed) continue;
-    if (gap.cause == "late_start" && is_of_unknown_age(reading, told_at, gap))
+    const auto declared = reading.declared_at.find(gap.topic);
+    // "A topic that is used without a declaration is implicit, and has the default contract."
+    if (declared != reading.declared_at.end() && told_at < declared->second)
+      stage_.excuse("gap_in_implicit_topic");
+    else if (gap.cause == "late_start" && is_of_unknown_age(reading, told_at, gap))
       stage_.excuse("age_unknown");
     else
       stage_.violation("idle", reading.label + " gets a gap in " + gap.topic + " (" + gap.cause + ") at " +

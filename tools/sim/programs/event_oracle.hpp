@@ -51,9 +51,10 @@ struct Subscribed {
   std::optional<std::uint64_t> first_number{};  // It reads the history from here. Empty: it starts now.
 
   ProcessId process{};
-  Time called_at{};                                     // of the call that has made the subscription
-  WallTime called_on{};                                 // by the subscriber's clock
-  std::map<std::string, Time, std::less<>> ready_at{};  // by topic; a pattern has one for each
+  Time called_at{};                                        // of the call that has made the subscription
+  WallTime called_on{};                                    // by the subscriber's clock
+  std::map<std::string, Time, std::less<>> ready_at{};     // by topic; a pattern has one for each
+  std::map<std::string, Time, std::less<>> declared_at{};  // It had followed an implicit topic until then.
   std::set<std::uint64_t> events{};
   std::vector<std::pair<Time, Gap>> gaps{};
   // The rest is of the present process.
