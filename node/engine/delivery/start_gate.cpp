@@ -14,10 +14,12 @@ namespace boato {
 namespace {
 
 constexpr std::size_t gate_bytes_max = std::size_t{4} << 20, gate_item_bytes = 128;
+constexpr std::size_t gate_streams_pruned_above = 16384;
 // A busy topic always has events in transit, and asking about them would cost every subscriber a round trip.
 constexpr Duration in_transit_for = std::chrono::milliseconds{250};
 constexpr Duration clock_lead_max = std::chrono::seconds{1}, pace_shown_after = std::chrono::seconds{1};
-constexpr Duration cached_age_max = std::chrono::hours{25};
+// A live event that seems older was resent, or has a wrong date. Replicas can tell which.
+constexpr Duration live_age_max = std::chrono::seconds{10};
 constexpr Duration gate_wait_told_after = std::chrono::seconds{2};
 // Repair brings old events in many batches, which share one gap.
 constexpr Duration gate_gaps_apart = std::chrono::seconds{1};
@@ -55,12 +57,11 @@ void StartGate::reset(const TopicRecord& record) {
   if (wire::is_total(record.contract.order)) opened_.clear();
   topic_ = record.id;
   has_replicas_ = !record.replicas.empty();
-  retention_ = wire::retention_in_caches(record.contract);
   orders_streams_ = record.contract.order > Order::fifo;
   is_reliable_ = record.contract.reliability != Reliability::unreliable;
   is_open_ = (held_.empty() && !is_reliable_) || BOATO_MUTANT(mutant::old_events_pass_the_gate);
   evidence_.reset();
-  first_number_ = 0;
+  first_number_ = next_number_ = 0;
   asked_about_.clear();
   calm_since_ = never;
 }
@@ -77,7 +78,7 @@ std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, co
   const Duration since_call =
       std::min(clock.now() - called_at_, Duration{static_cast<Duration::rep>(clock.wall_us() - called_us_)});
   const bool seems_old = age > since_call + (is_live ? in_transit_for : Duration{0});
-  if ((is_live || !has_replicas_) && !seems_old && age >= -clock_lead_max) {
+  if (((is_live && age <= live_age_max) || !has_replicas_) && !seems_old && age >= -clock_lead_max) {
     // The publisher's clock may be ahead. In a total order, its old event would open the gate for all.
     const Seq old = evidence_ ? evidence_->of(tag_of(stream)).value_or(StartEvidence::Bounds{}).least : Seq{};
     return StartEvidence::Bounds{old, old};
@@ -96,9 +97,8 @@ std::optional<StartEvidence::Bounds> StartGate::judge(const ClockPort& clock, co
   return bounds;
 }
 
-// No cache keeps an event for longer than a day, even that of a publisher that is cut off. Old events come in
-// a burst, so their ages differ, while the live events of a publisher whose clock is behind all seem equally
-// old.
+// Old events come in a burst, so their ages differ, while the live events of a publisher whose clock is
+// behind all seem equally old.
 bool StartGate::has_slow_clock(const StreamKey& stream, Time arrived, Duration age) {
   if (age > cached_age_max) return true;
   Pace& pace = paces_.try_emplace(stream, Pace{arrived, age}).first->second;
@@ -108,6 +108,22 @@ bool StartGate::has_slow_clock(const StreamKey& stream, Time arrived, Duration a
 
 bool StartGate::is_behind_held(const StreamKey& stream) const {
   return orders_streams_ ? !held_.empty() : waiting_.contains(stream);
+}
+
+bool StartGate::passes(const StreamKey& stream) {
+  const auto opened = opened_.find(stream);
+  if (opened == opened_.end()) return false;
+  opened->second = true;
+  return true;
+}
+
+// A pruned stream is judged again if it continues.
+void StartGate::prune_streams() {
+  if (opened_.size() + paces_.size() <= gate_streams_pruned_above || !held_.empty()) return;
+  std::erase_if(opened_, [](const auto& stream) { return !stream.second; });
+  for (auto& [stream, is_active] : opened_) is_active = false;
+  paces_.clear();
+  asked_about_.clear();
 }
 
 StreamTag StartGate::tag_of(const StreamKey& stream) const {
@@ -126,7 +142,7 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   const auto& delivery = std::get<Delivery>(events.item);
   const StreamKey stream = stream_of_batch(delivery);
   const bool must_wait = is_behind_held(stream);
-  if (!must_wait && opened_.contains(stream)) return 0;
+  if (!must_wait && passes(stream)) return 0;
   const auto bounds = must_wait ? std::nullopt : judge(clock, events, time_us);
   if (!bounds) {
     hold(clock.now(), stream, events);
@@ -145,7 +161,7 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   }
   if (dropped == events.count) return dropped;
   if (next_gap_at_ != never) next_gap_at_ = clock.now();  // The gap precedes the stream's first event.
-  opened_.insert(stream);
+  opened_.emplace(stream, true);
   // Whatever follows a new event in a total order is new.
   is_open_ = delivery.number > 0 && wire::is_total(delivery.order);
   if (is_open_) first_number_ = delivery.number + (events.index - delivery.index) + dropped;
@@ -155,7 +171,7 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
 std::optional<GapNotice> StartGate::admit(Time now, const GapNotice& gap, const FeedTopic& from) {
   const StreamKey stream{gap.publisher, gap.incarnation};
   const bool must_wait = is_behind_held(stream);
-  if (!must_wait && (opened_.contains(stream) || (!gap.by_number && gap.publisher == PeerId{}))) return gap;
+  if (!must_wait && (passes(stream) || (!gap.by_number && gap.publisher == PeerId{}))) return gap;
   std::optional<StartEvidence::Bounds> old = gap.by_number ? std::nullopt : bounds_of(stream);
   if (gap.by_number && evidence_ && evidence_->is_complete)
     old = {Seq{evidence_->number.value_or(0)}, evidence_->number ? Seq{*evidence_->number} : gap.last};
@@ -195,10 +211,11 @@ void StartGate::drop_oldest() {
   held_.pop_front();
 }
 
-void StartGate::on_late_start(DeliveryStart skipped) {
+void StartGate::on_late_start(DeliveryStart skipped, std::optional<Order> order) {
   if (!is_reliable_) return;
   skipped_.merge(skipped.streams);
   skipped_number_ = skipped.number;
+  next_number_ = wire::is_total(order.value_or(Order::total)) ? skipped.next_number : 0;
 }
 
 void StartGate::set_evidence(std::shared_ptr<StartEvidence> evidence) {
@@ -221,17 +238,23 @@ std::deque<StartGate::Held> StartGate::take_judgeable() {
 }
 
 // A start position of a stream that no witness knows stands for no event.
+void StartGate::judge_skipped() {
+  owes_gap_ = std::exchange(skipped_number_, 0) > evidence_->number.value_or(0) || owes_gap_;
+  const bool has_skipped_new = std::ranges::any_of(skipped_, [&](const auto& entry) {
+    const auto known = evidence_->streams.find(entry.first);
+    return known == evidence_->streams.end() ? has_overflowed_ : entry.second > known->second.least;
+  });
+  // A total order skips no number after its first one, wherever the streams have begun.
+  const bool may_begin_in_time = first_number_ == 0 && next_number_ > 0 && evidence_->number &&
+                                 (*evidence_->number >= next_number_ - 1 || !held_.empty());
+  if (has_skipped_new && may_begin_in_time && !has_overflowed_ && !owes_gap_) return;
+  const bool has_begun_in_time = first_number_ > 0 && evidence_->number >= first_number_ - 1;
+  owes_gap_ = owes_gap_ || (has_skipped_new && !has_begun_in_time);
+  skipped_.clear();
+}
+
 bool StartGate::take_gap(Time now) {
-  if (evidence_ && evidence_->is_complete) {
-    // A total order skips no number after its first one, wherever the streams have begun.
-    if (first_number_ > 0 && evidence_->number >= first_number_ - 1) skipped_.clear();
-    owes_gap_ = std::exchange(skipped_number_, 0) > evidence_->number.value_or(0) || owes_gap_;
-    for (const auto& [stream, upto] : std::exchange(skipped_, {})) {
-      const auto known = evidence_->streams.find(stream);
-      owes_gap_ =
-          owes_gap_ || (known == evidence_->streams.end() ? has_overflowed_ : upto > known->second.least);
-    }
-  }
+  if (evidence_ && evidence_->is_complete) judge_skipped();
   const bool is_first = std::exchange(owes_gap_, false) && gap_told_at_ == never;
   if (!is_first && now < next_gap_at_) return false;
   gap_told_at_ = now;
@@ -248,7 +271,8 @@ void StartGate::review(Time now, Time repairable_since, Time repairable_until) {
   calm_since_ = needs_evidence() ? never : std::max(std::min(calm_since_, now), repairable_since);
   const Duration patience = evidence_ ? used_gate_opens_after : gate_opens_after;
   is_open_ = is_open_ || (calm_since_ <= repairable_until - patience &&
-                          now - called_at_ >= retention_ + 2 * gate_opens_after);
+                          now - called_at_ >= (has_replicas_ ? 2 * gate_opens_after : cached_age_max));
+  prune_streams();
 }
 
 }  // namespace boato

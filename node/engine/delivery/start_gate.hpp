@@ -16,6 +16,7 @@
 #include "overlay/effects/self.hpp"
 #include "overlay/stream/stream_key.hpp"
 
+#include <chrono>
 #include <deque>
 #include <map>
 #include <memory>
@@ -27,6 +28,9 @@ namespace boato {
 
 class ClockPort;
 struct TopicRecord;
+
+// A publisher that is cut off keeps its events beyond the retention, but no cache does so for a day.
+inline constexpr Duration cached_age_max = std::chrono::hours{25};
 
 class StartGate {
  public:
@@ -47,7 +51,12 @@ class StartGate {
   // Returns the part of the gap that the caller reports.
   [[nodiscard]] std::optional<GapNotice> admit(Time now, const GapNotice& gap, const FeedTopic& from);
   // The core has begun late, so what it has skipped may be newer than the call.
-  void on_late_start(DeliveryStart skipped);
+  // `order` is the one that the subscription has asked for.
+  void on_late_start(DeliveryStart skipped, std::optional<Order> order);
+  // A total order skips the early events of a stream only if their numbers precede its first delivery. While
+  // that is open, the caller reports the core's progress with on_next_number().
+  [[nodiscard]] bool follows_numbers() const { return next_number_ > 0 && !skipped_.empty(); }
+  void on_next_number(std::uint64_t number) { next_number_ = number; }
 
   [[nodiscard]] bool needs_evidence() const {
     return !held_.empty() || !skipped_.empty() || skipped_number_ > 0;
@@ -67,7 +76,7 @@ class StartGate {
   [[nodiscard]] bool holds_items() const { return !held_.empty(); }
 
   // Between the two times, repair could find every old event. The gate opens for good after
-  // a while of that, and once the caches have dropped every event that is older than the call.
+  // a while of that. Without replicas, it also waits until no cache can have an event from before the call.
   void review(Time now, Time repairable_since, Time repairable_until);
   [[nodiscard]] bool is_open() const { return is_open_; }
 
@@ -88,14 +97,17 @@ class StartGate {
   void hold(Time now, const StreamKey& stream, Held item);
   void ask_about(const StreamKey& stream);
   void drop_oldest();
+  void judge_skipped();
+  [[nodiscard]] bool passes(const StreamKey& stream);
+  void prune_streams();
 
   const Self& self_;
   const Time called_at_;
   const std::uint64_t called_us_;  // by the wall clock
   TopicId topic_;
   bool is_reliable_ = true, has_replicas_ = false, orders_streams_ = false, is_open_ = false;
-  Duration retention_{0};  // of the caches, in a topic without replicas
-  std::set<StreamKey> opened_, waiting_, asked_about_;
+  std::map<StreamKey, bool> opened_;  // True: the stream was active since the last pruning.
+  std::set<StreamKey> waiting_, asked_about_;
   std::map<StreamKey, Pace> paces_;
   std::deque<Held> held_;
   std::size_t held_bytes_ = 0;
@@ -103,6 +115,7 @@ class StartGate {
   std::map<StreamTag, Seq> skipped_;  // The subscription gets none of these events, whatever their age.
   std::uint64_t skipped_number_ = 0;  // The same for a total order.
   std::uint64_t first_number_ = 0;    // that has passed, in a total order
+  std::uint64_t next_number_ = 0;     // of the core, after a late start in a total order
   std::shared_ptr<StartEvidence> evidence_;
   std::uint64_t judged_revision_ = 0;
   bool owes_gap_ = false, has_told_wait_ = false, has_overflowed_ = false;

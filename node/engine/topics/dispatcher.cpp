@@ -158,7 +158,7 @@ void Dispatcher::note_start(const Route& route, Feed& feed) {
   const Time called_at = feed.start->called_at;
   const bool was_in_touch = core_.in_touch_since() <= called_at + joins_within;
   if (common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within)) return;
-  gate->on_late_start(core_.delivery_start(route.tag));
+  gate->on_late_start(core_.delivery_start(route.tag), feed.order());
   follow_gate(route, feed, *gate);
 }
 

@@ -15,8 +15,6 @@ constexpr Duration gates_reviewed_every = std::chrono::seconds{10};
 // A peer that has been in touch for so long knows every topic with replicas that is older than the
 // subscription.
 constexpr Duration subscription_young_for = std::chrono::minutes{1};
-// Other topics can begin in a minority too. By then the caches have dropped their older events, by default.
-constexpr Duration cached_events_last_for = std::chrono::minutes{12};
 
 }  // namespace
 
@@ -90,6 +88,7 @@ void StartWatch::serve_gate(Time now, Feed& feed, TopicTag tag, StartGate& gate)
   const SubscriptionTable::Route& route = *subscriptions_.find_route(tag);
   if (gate.needs_evidence() && !gate.has_evidence())
     gate.set_evidence(survey_.open(now, tag, start.called_at, start.called_us));
+  if (gate.follows_numbers()) gate.on_next_number(core_.delivery_start(tag).next_number);
   dispatcher_.release(route, feed, gate);
   if (!gate.take_long_wait(now)) return;
   Status status;
@@ -129,14 +128,16 @@ bool StartWatch::review(Time now, Feed& feed) {
       if (wait.feed == &feed) dispatcher_.find_or_add_gate(feed, wait.tag);
     start.gates_replicated = false;
   }
-  start.gates_others = start.gates_replicated || now - start.called_at < cached_events_last_for;
+  // A topic without replicas can begin in a minority too.
+  start.gates_others = start.gates_replicated || now - start.called_at < cached_age_max;
   for (auto& [tag, gate] : start.gates)
     gate.review(now, can_repair(tag) ? in_touch_since_ : never, in_touch_until_);
-  if (start.gates_others) return false;
   std::erase_if(start.gates, [&](const auto& entry) {
-    return entry.second.is_open() || !subscriptions_.find_route(entry.first);
+    const bool has_route = subscriptions_.find_route(entry.first) != nullptr;
+    if (start.gates_others) return !has_route && !core_.directory().find(entry.first);
+    return entry.second.is_open() || !has_route;
   });
-  if (!start.gates.empty()) return false;
+  if (start.gates_others || !start.gates.empty()) return false;
   feed.start.reset();
   return true;
 }

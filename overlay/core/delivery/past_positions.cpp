@@ -82,7 +82,10 @@ DeliveryStart delivery_start_of(const TopicState& topic) {
     const Seq skipped = topic.delivery.start_of(index);
     if (skipped > Seq{}) start.streams.emplace(stream.tag(), skipped);
   });
-  if (const TotalOrder* total = topic.delivery.total()) start.number = total->skipped();
+  if (const TotalOrder* total = topic.delivery.total()) {
+    start.number = total->skipped();
+    start.next_number = total->next_number();
+  }
   return start;
 }
 

@@ -33,6 +33,7 @@ struct PastPositions {
 struct DeliveryStart {
   std::map<StreamTag, Seq> streams;  // the highest number in each stream
   std::uint64_t number = 0;          // the highest number in the total order
+  std::uint64_t next_number = 0;     // The total order has delivered or skipped every number below this one.
 };
 
 [[nodiscard]] DeliveryStart delivery_start_of(const TopicState& topic);
