@@ -111,7 +111,8 @@ void EventCache::remove(std::uint64_t number) {
 
 void EventCache::release(CachedBatch& batch) {
   Topic& topic = topics_[batch.topic.raw()];
-  if (topic.remembers_arrivals)
+  // A publisher puts a batch again when it resends it, and must still know when it was published.
+  if (topic.remembers_arrivals || batch.from == LinkId{})
     topic.shelves[batch.stream.raw()].earlier.add({batch.first, batch.last, batch.at, batch.at});
   else
     topic.all_since = std::max(topic.all_since, batch.at + Duration{1});

@@ -93,7 +93,8 @@ class EventCache {
       if (entries_[i].topic == topic && !entries_[i].bytes.empty()) f(entries_[i]);
   }
 
-  // From now on, the cache remembers when the topic's batches came, also after they have left.
+  // From now on, the cache remembers when the topic's batches came, also after they have left. It
+  // always does so for the peer's own batches.
   void remember_arrivals(TopicSlot topic) { make_topic(topic).remembers_arrivals = true; }
   [[nodiscard]] std::span<const ArrivalSpan> earlier_arrivals(TopicSlot topic, StreamIndex stream) const {
     const Shelf* shelf = shelf_of(topic, stream);

@@ -28,11 +28,12 @@ struct Lab {
   Effects fx{};
   Time now{Duration{1'000'000}};
   TestPublisher who{1};
+  LinkId from{1};
 
   CacheId put(std::uint64_t first, std::size_t count, Trust trust = Trust::verified, StreamIndex s = stream,
               TopicSlot t = topic) {
     const EventRef bytes = make_batch(pool, who, first, count);
-    const CacheId id = cache.put(now, {t, s, trust, 0}, parse(bytes), bytes, fx);
+    const CacheId id = cache.put(now, {t, s, trust, 0, from}, parse(bytes), bytes, fx);
     cache.check_invariants();
     return id;
   }
@@ -69,6 +70,20 @@ TEST(EventCache, KnowsForEachTopicSinceWhenItHasAllArrivals) {
   lab.cache.forget(topic, stream);
   EXPECT_FALSE(lab.cache.has_all_since(lab.now, topic));
   EXPECT_TRUE(lab.cache.has_all_since(lab.now + minutes{1}, topic));
+}
+
+TEST(EventCache, RemembersWhenItsOwnBatchesWerePublished) {
+  Lab lab;
+  lab.from = LinkId{};
+  const Time published_at = lab.now;
+  const CacheId first = lab.put(1, 3);
+  lab.now += std::chrono::seconds{5};
+  lab.cache.drop(first);
+  lab.put(1, 3);
+
+  ASSERT_EQ(lab.cache.earlier_arrivals(topic, stream).size(), 1U);
+  EXPECT_EQ(lab.cache.earlier_arrivals(topic, stream)[0].to, published_at);
+  EXPECT_TRUE(lab.cache.has_all_since(published_at, topic));
 }
 
 TEST(EventCache, GivesBatchesInStreamOrderWhateverOrderTheyCameIn) {
