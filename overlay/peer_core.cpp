@@ -512,9 +512,9 @@ bool PeerCore::send_direct(Time now, const PeerId& to, TopicTag topic, wire::Ser
   return false;
 }
 
-void PeerCore::dial_member(Time now, Bytes statement) {
+void PeerCore::dial_member(Time now, Bytes statement, bool is_likely_alive) {
   const Step core = step(now);
-  core->direct.dial(now, statement);
+  core->direct.dial(now, statement, is_likely_alive);
   core->finish_step(now);
 }
 

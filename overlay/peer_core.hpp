@@ -336,7 +336,8 @@ class PeerCore {
   [[nodiscard]] std::vector<DirectMessage> take_direct();
   [[nodiscard]] bool has_direct() const;
   // Dials the peer of a roster entry. The caller spaces its retries, and polls links() and dial_failed().
-  void dial_member(Time now, Bytes statement);
+  // `is_likely_alive` makes the search for a relay thorough, even if the peer was given up.
+  void dial_member(Time now, Bytes statement, bool is_likely_alive = false);
   [[nodiscard]] bool dial_failed(const PeerId& peer) const;
   // Names this peer as a contact of a topic whose roster it has joined.
   void announce_contact(Time now, TopicTag topic);

@@ -147,8 +147,9 @@ struct DialWish {
   bool vacant = false;     // set by the host in a failed dial: each address refused, or another peer answered
   bool paced = false;      // the caller spaces its retries itself, so the dialer adds no backoff
   bool relayable = false;  // the peer accepts relayed links, so it can be reached without addresses
-  std::uint32_t attempt = 0;  // set by the core; the host returns it in a failed dial
-  wire::RelayHints relays{};  // as the peer's record names them
+  bool is_likely_alive = false;  // there is news of the peer, so earlier failures do not limit the search
+  std::uint32_t attempt = 0;     // set by the core; the host returns it in a failed dial
+  wire::RelayHints relays{};     // as the peer's record names them
   // If not 0, the host connects from this port while the peer connects to it. No failure is reported.
   std::uint16_t punch_port = 0;
   bool responds = false;  // this end of a punched connection answers the handshake

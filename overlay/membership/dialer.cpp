@@ -82,6 +82,7 @@ void Dialer::on_wish(Time now, const DialWish& wish) {
   if (const auto at = std::ranges::find(wishes_, key, &Wish::key); at != wishes_.end()) {
     at->until = now + config_.wish_life;
     at->dial.awaited |= wish.awaited;
+    at->dial.is_likely_alive |= wish.is_likely_alive;
     if (wish.paced || (b && !must_wait)) at->not_before = Time{};
     return changed();
   }

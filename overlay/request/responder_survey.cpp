@@ -149,7 +149,7 @@ void ResponderSurvey::dial(Time now, const PeerId& id, Candidate& candidate, std
     return;
   }
   if (now >= candidate.dialled_at + survey_repeat_after || (!candidate.dialling && !candidate.unreachable)) {
-    core_.dial_member(now, candidate.statement);
+    core_.dial_member(now, candidate.statement, candidate.listed || !candidate.unreachable);
     candidate.dialling = true;
     candidate.dialled_at = now;
     due_ = now;  // it may have failed at once

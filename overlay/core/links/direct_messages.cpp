@@ -28,11 +28,12 @@ bool DirectMessages::send(const PeerId& to, TopicTag topic, wire::Service servic
   return false;
 }
 
-void DirectMessages::dial(Time now, Bytes statement) {
+void DirectMessages::dial(Time now, Bytes statement, bool is_likely_alive) {
   constexpr Duration forgotten_after = std::chrono::seconds{60};
   std::erase_if(dials_, [&](const auto& entry) { return entry.second.at + forgotten_after < now; });
   DialWish wish = dial_member(statement);
   wish.awaited = wish.paced = true;
+  wish.is_likely_alive = is_likely_alive;
   const bool dialable =
       !wish.addresses.empty() || (wish.relayable && (peer_.self.flags & wire::flag_circuits) != 0);
   dials_[wish.peer] = {now, !dialable};

@@ -25,7 +25,7 @@ class DirectMessages {
   [[nodiscard]] bool pending() const { return !received_.empty(); }
 
   // Dials the peer of a roster entry without a backoff. The peer need not be in a topic of this one.
-  void dial(Time now, Bytes statement);
+  void dial(Time now, Bytes statement, bool is_likely_alive);
   // Whether the last call of dial() for the peer has failed.
   [[nodiscard]] bool dial_failed(const PeerId& peer) const;
   void on_dial_failed(const PeerId& peer);

@@ -33,6 +33,7 @@ bool new_link_wins(const LinkInfo& old, const LinkUp& up, const PeerId& self, Ti
 // Peers that were given up are probed for hours, in case they are only behind a partition.
 SearchEffort search_effort(Time now, const DialWish& dial, const Membership& membership,
                            const TopicTable& topics) {
+  if (dial.is_likely_alive) return SearchEffort::thorough;
   bool given_up = membership.dial_failures().failing_for(now, dial.peer) >= given_up_after ||
                   std::ranges::count(membership.lost_peers(), dial.peer, &KnownPeer::id) > 0;
   for (const auto& topic : topics.all()) {
