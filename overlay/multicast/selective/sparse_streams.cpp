@@ -74,10 +74,9 @@ void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
     // Events that exist before the start are not owed to this member.
     const bool is_orphaned = participation_.started() && reveals_orphans(item);
     const auto stream = find_or_add(now, {item.publisher, item.incarnation});
-    // Disks vouch for a stream that this peer follows, so a loss in it gets a gap of its own.
-    if (is_orphaned && !(stream && context_.on_disk)) orphans_revealed_at_ = now;
+    if (is_orphaned && !context_.on_disk) orphans_revealed_at_ = now;
     if (!stream) {
-      keep_early(item);
+      keep_early(item, is_orphaned ? now : Time::min());
       continue;
     }
     mesh_.knows(from.id, *stream, item.upto);
@@ -116,21 +115,35 @@ bool SparseStreams::on_parent(Time now, const HaveEntry& entry, std::uint16_t fi
   return true;
 }
 
-void SparseStreams::keep_early(const wire::StreamNews& item) {
+void SparseStreams::keep_early(const wire::StreamNews& item, Time orphaned_at) {
   constexpr std::size_t early_news_max = 64;
-  const auto known = std::ranges::find_if(early_news_, [&](const wire::StreamNews& each) {
-    return each.publisher == item.publisher && each.incarnation == item.incarnation;
+  const auto known = std::ranges::find_if(early_news_, [&](const EarlyNews& each) {
+    return each.news.publisher == item.publisher && each.news.incarnation == item.incarnation;
   });
   if (known != early_news_.end()) {
-    known->upto = std::max(known->upto, item.upto);
+    known->news.upto = std::max(known->news.upto, item.upto);
+    known->orphaned_at = std::max(known->orphaned_at, orphaned_at);
     return;
   }
-  if (early_news_.size() == early_news_max) early_news_.erase(early_news_.begin());
-  early_news_.push_back(item);
+  if (early_news_.size() == early_news_max) {
+    orphans_revealed_at_ = std::max(orphans_revealed_at_, early_news_.front().orphaned_at);
+    early_news_.erase(early_news_.begin());
+  }
+  early_news_.push_back({item, orphaned_at});
+}
+
+// Disks vouch for a stream that this peer follows, so a loss in it gets a gap of its own. Only the streams
+// that it has not come to follow since their NEWS count there.
+Time SparseStreams::orphans_revealed_at() const {
+  Time newest = orphans_revealed_at_;
+  for (const EarlyNews& early : early_news_)
+    if (early.orphaned_at > newest && reveals_orphans(early.news)) newest = early.orphaned_at;
+  return newest;
 }
 
 void SparseStreams::on_member(Time now, const PeerId& peer) {
-  std::erase_if(early_news_, [&](const wire::StreamNews& item) {
+  std::erase_if(early_news_, [&](const EarlyNews& early) {
+    const wire::StreamNews& item = early.news;
     const auto stream = item.publisher == peer ? find_or_add(now, {peer, item.incarnation}) : std::nullopt;
     if (stream) hear(now, *stream, item.upto, LinkId{});
     return stream.has_value();

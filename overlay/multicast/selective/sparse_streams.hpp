@@ -57,11 +57,16 @@ class SparseStreams {
   // The number of events that a VOUCHED has shown to be lost.
   [[nodiscard]] std::uint64_t lost() const { return lost_; }
   // When a NEWS last revealed events whose publisher is gone. No member can say for whom they all were.
-  [[nodiscard]] Time orphans_revealed_at() const { return orphans_revealed_at_; }
+  [[nodiscard]] Time orphans_revealed_at() const;
 
  private:
+  struct EarlyNews {
+    wire::StreamNews news;
+    Time orphaned_at = Time::min();
+  };
+
   void hear(Time now, StreamIndex stream, Seq upto, LinkId from);
-  void keep_early(const wire::StreamNews& item);
+  void keep_early(const wire::StreamNews& item, Time orphaned_at);
   [[nodiscard]] bool reveals_orphans(const wire::StreamNews& item) const;
   [[nodiscard]] std::optional<StreamIndex> find_or_add(Time now, const StreamKey& key);
 
@@ -73,7 +78,7 @@ class SparseStreams {
   Voucher& voucher_;
   std::vector<Voucher::Moved> moved_;
   // The newest NEWS of streams whose publisher is not in the roster. A neighbour sends each only once.
-  std::vector<wire::StreamNews> early_news_;
+  std::vector<EarlyNews> early_news_;
   std::uint16_t filter_tag_ = 0;  // The interest_tag() of this member's filter, or 0 if it receives nothing.
   std::uint64_t lost_ = 0;
   Time orphans_revealed_at_ = Time::min();
