@@ -20,6 +20,7 @@ class Hosts:
     def __init__(self, walk):
         self.walk, self.cluster = walk, walk.cluster
         self.one_at_a_time = threading.Lock()
+        self.wiped = set()  # the identities that were in a wiped folder
 
     def another(self, other_than):
         return next((node for node in self.cluster.members() if node is not other_than and node.ready), None)
@@ -110,6 +111,7 @@ class Hosts:
             with contextlib.suppress(FileNotFoundError):  # the node may have been killed while it started
                 shutil.rmtree(os.path.join(self.folder_of(node), part))
             if not part:
+                self.wiped.add(node.run.peer)
                 node.first_of_identity = len(node.runs)
                 shutil.rmtree(self.folder_of(node, "-copy"), ignore_errors=True)
         self.replace_data(node, f"wiped {part or 'folder'}", remove)
@@ -134,5 +136,5 @@ class Hosts:
 
     def forget_the_lost(self):
         """Nodes wait ten minutes for a host that is down, unless the operator says that it will not return."""
-        for name in sorted(self.cluster.gone):
-            self.ask(None, "forget", self.cluster.nodes[name].run.peer)
+        for peer in sorted(self.wiped | {self.cluster.nodes[name].run.peer for name in self.cluster.gone}):
+            self.ask(None, "forget", peer)
