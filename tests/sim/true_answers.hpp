@@ -20,6 +20,7 @@ class TrueAnswers : public testing::Test {
   struct Heard {
     std::vector<std::string> events, gaps, waits;
     std::optional<std::size_t> history;  // the number of events before the status `live`
+    std::vector<std::uint64_t> numbers;  // since the last status `topic_refused`
     Subscription subscription;
   };
   static constexpr Duration within = seconds{20};
@@ -43,10 +44,14 @@ class TrueAnswers : public testing::Test {
   Heard& subscribe(std::uint32_t peer, const std::string& pattern, const SubscribeOptions& options = {}) {
     Heard& heard = heard_.emplace_back();
     const auto handler = [&heard](const Item& item) {
-      if (const auto* event = std::get_if<Event>(&item)) heard.events.emplace_back(event->text());
+      if (const auto* event = std::get_if<Event>(&item)) {
+        heard.events.emplace_back(event->text());
+        heard.numbers.push_back(event->number());
+      }
       if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
       const auto* status = std::get_if<Status>(&item);
       if (status && status->kind == Status::Kind::lagging) heard.waits.push_back(status->detail);
+      if (status && status->kind == Status::Kind::topic_refused) heard.numbers.clear();
       if (status && status->kind == Status::Kind::live) heard.history = heard.events.size();
     };
     auto subscription = site.await(peer, subscribe_name_call(site.peer(peer), pattern, options, handler));

@@ -295,6 +295,35 @@ TEST_F(TrueAnswers, AReplicaThatHasTakenOverSinceTheCallPassesNoOldEvent) {
   EXPECT_THAT(heard.events, ElementsAre("new"));
 }
 
+// The only voter crashes so many milliseconds after it has published. In some cases the subscriber has the
+// event by then, but no answer about its age.
+class LogLostAtTheStart : public TrueAnswers, public testing::WithParamInterface<int> {};
+
+TEST_P(LogLostAtTheStart, GivesNoOldNumberAfterTheRestartIsReported) {
+  ASSERT_TRUE(open(0, "t", Contract{.order = Order::total, .replicas = 1}));
+  const std::uint32_t voter = site.replicas_of("t").front(), device = site.add_device(false);
+  site.lifecycle().skew_clock(device, std::chrono::hours{1}, 0);
+  const Heard& heard = subscribe(device, "t");
+  site.pass(seconds{5});
+  {
+    const auto topic = open(voter, "t");
+    ASSERT_TRUE(TopicAccess::publish(*topic, bytes("in the first log"), {}));
+    site.pass(milliseconds{GetParam()});
+  }
+  site.crash(voter);
+  site.lifecycle().pause(device);
+  site.lifecycle().start(voter);
+  publish(open(voter, "t"), "in the second log", 2);
+  site.lifecycle().resume(device);
+  site.pass(seconds{30});
+
+  ASSERT_FALSE(heard.events.empty());
+  EXPECT_EQ(heard.events.back(), "in the second log");
+  EXPECT_TRUE(std::ranges::adjacent_find(heard.numbers, std::greater_equal{}) == heard.numbers.end())
+      << testing::PrintToString(heard.numbers);
+}
+INSTANTIATE_TEST_SUITE_P(Delays, LogLostAtTheStart, testing::Range(10, 160, 15));
+
 // The number of replicas, and the publisher.
 class CrashAtTheReceipt : public TrueAnswers,
                           public testing::WithParamInterface<std::tuple<std::uint8_t, std::uint32_t>> {};

@@ -47,12 +47,7 @@ StartGate::StartGate(const Self& self, const TopicRecord& record, Time called_at
 // Nothing repairs an unreliable topic, so it brings no old event.
 void StartGate::reset(const TopicRecord& record) {
   // In a uniform or totally ordered topic, the publishers send the held events again, and in another order.
-  if (wire::is_decided(record.contract) && !held_.empty()) {
-    held_.clear();
-    waiting_.clear();
-    held_bytes_ = 0;
-    owes_gap_ = true;
-  }
+  if (wire::is_decided(record.contract)) drop_held();
   // A total order has one start. An open stream would pass its events while the gate drops later numbers.
   if (wire::is_total(record.contract.order)) opened_.clear();
   topic_ = record.id;
@@ -64,6 +59,23 @@ void StartGate::reset(const TopicRecord& record) {
   first_number_ = next_number_ = 0;
   asked_about_.clear();
   calm_since_ = never;
+}
+
+void StartGate::on_renumbered() {
+  const auto is_numbered = [](const Held& held) {
+    const auto* delivery = std::get_if<Delivery>(&held.item);
+    return delivery ? delivery->number > 0 : std::get<GapNotice>(held.item).by_number;
+  };
+  if (std::ranges::any_of(held_, is_numbered)) drop_held();
+}
+
+void StartGate::drop_held() {
+  if (held_.empty()) return;
+  owes_gap_ = true;
+  next_gap_at_ = gap_told_at_;  // An earlier gap does not cover these items.
+  held_.clear();
+  waiting_.clear();
+  held_bytes_ = 0;
 }
 
 // A clock spares a question, or causes a gap, but never drops an event in silence. The time of the call is

@@ -46,6 +46,8 @@ class StartGate {
 
   // The topic has another contract, so the evidence must be gathered again.
   void reset(const TopicRecord& record);
+  // The voters have begun another log. Held items of the last one would follow the status that says so.
+  void on_renumbered();
   // Returns how many of the events are dropped from the front. The caller delivers the others.
   [[nodiscard]] std::uint32_t admit(const ClockPort& clock, const Held& events, std::uint64_t time_us);
   // Returns the part of the gap that the caller reports.
@@ -97,6 +99,7 @@ class StartGate {
   void hold(Time now, const StreamKey& stream, Held item);
   void ask_about(const StreamKey& stream);
   void drop_oldest();
+  void drop_held();
   void judge_skipped();
   [[nodiscard]] bool passes(const StreamKey& stream);
   void prune_streams();

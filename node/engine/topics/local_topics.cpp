@@ -174,7 +174,9 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
     case Kind::forked: break;  // Subscribers learn of a fork from the new generation.
     case Kind::reconfigured: handles_.refresh(notice.topic); break;
     case Kind::renumbered:
-      if (route) log_conflict(now, *route, notice);
+      if (!route) break;
+      log_conflict(now, *route, notice);
+      StartWatch::on_renumbered(*route);
       [[fallthrough]];
     case Kind::lagging:
       if (route) dispatcher_.on_topic_change(*route, notice);

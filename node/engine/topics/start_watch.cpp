@@ -16,6 +16,15 @@ constexpr Duration gates_reviewed_every = std::chrono::seconds{10};
 // subscription.
 constexpr Duration subscription_young_for = std::chrono::minutes{1};
 
+template <class F>
+void each_gate(const SubscriptionTable::Route& route, const F& f) {
+  for (const auto& subscriber : route.subscribers) {
+    if (!subscriber.feed->start) continue;
+    auto& gates = subscriber.feed->start->gates;
+    if (const auto gate = gates.find(route.tag); gate != gates.end()) f(gate->second);
+  }
+}
+
 }  // namespace
 
 void StartWatch::watch(Feed& feed, Time called_at) {
@@ -35,11 +44,11 @@ void StartWatch::on_topic_moved(const SubscriptionTable::Route& route) {
   const TopicRecord* record = core_.directory().find(route.tag);
   if (!record) return;
   survey_.cancel(route.tag);
-  for (const auto& subscriber : route.subscribers) {
-    if (!subscriber.feed->start) continue;
-    SubscriptionStart& start = *subscriber.feed->start;
-    if (const auto gate = start.gates.find(route.tag); gate != start.gates.end()) gate->second.reset(*record);
-  }
+  each_gate(route, [&](StartGate& gate) { gate.reset(*record); });
+}
+
+void StartWatch::on_renumbered(const SubscriptionTable::Route& route) {
+  each_gate(route, [](StartGate& gate) { gate.on_renumbered(); });
 }
 
 bool StartWatch::process_pending(Time now) {

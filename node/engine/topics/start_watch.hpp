@@ -23,6 +23,8 @@ class StartWatch {
   void on_topic_moved(const SubscriptionTable::Route& route);
   bool on_message(Time now, const DirectMessage& message) { return survey_.on_message(now, message); }
 
+  static void on_renumbered(const SubscriptionTable::Route& route);
+
   // Returns true if the core may have new effects.
   bool process_pending(Time now);
   [[nodiscard]] Time next_deadline() const;
