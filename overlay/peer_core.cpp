@@ -77,7 +77,7 @@ void PeerCore::start(Time now, std::span<const Address> seeds) {
   core->channels.delete_removed_logs();
   core->opener.start(now);
   core->links.start(now);
-  core->fleet.start(now);
+  core->fleet.start(now, !seeds.empty());
   core->peer.membership.on_start(now, seeds, core->peer.fx);
   core->finish_step(now);
 }

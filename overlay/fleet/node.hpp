@@ -33,6 +33,7 @@ struct NodeFacts {
 
   [[nodiscard]] wire::NodeRun run() const { return {incarnation, phase >= wire::NodePhase::stopped}; }
   [[nodiscard]] wire::Precedence precedence() const { return wire::precedence(incarnation, version); }
+  [[nodiscard]] bool is_founder() const { return (flags & wire::flag_founder) != 0; }
   // It can return with its identity and its votes. Release 0.4.0 shows that by its store or its earlier runs.
   [[nodiscard]] bool has_folder() const {
     return (flags & (wire::flag_folder | wire::flag_storage)) != 0 || !runs.empty();

@@ -41,6 +41,8 @@ enum PeerFlags : std::uint32_t {
   // removed topics over a guest's link.
   flag_indexes = 16777216,
   flag_folder = 33554432,  // node record: the node has a data folder
+  flag_founder =
+      67108864,  // node record: it has no seeds and no admission, so it founds an overlay by itself
   // As a replica, it endorses checkpoints and leaves the duties of a topic to the elected leader.
   flag_endorses = 268435456,
   flag_joins = 536870912,  // takes several batches in one PAST_GIVE, and answers INDEX_READ

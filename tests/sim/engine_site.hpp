@@ -28,6 +28,7 @@ class EngineSite {
   void crash(std::uint32_t node) { world_.lifecycle().crash(node, false); }
   [[nodiscard]] Lifecycle& lifecycle() { return world_.lifecycle(); }
   [[nodiscard]] Disks& disks() { return world_.disks(); }
+  [[nodiscard]] DataFolders& folders() { return world_.folders(); }
   // Starts a peer that stores no topic. A leaf has a data folder and an outbox.
   std::uint32_t add_device(bool is_leaf) {
     const std::uint32_t device = lifecycle().add_peer();

@@ -289,6 +289,37 @@ TEST_F(TrueAnswers, NodesThatWaitForTheirSeedCallNoNameAbsent) {
   }
 }
 
+// The first node has no seeds, and each write to its data folder takes 2 s. It crashes after so many seconds:
+// before its record is stored, before its admission is, and later.
+class CrashOfTheFirstNode : public testing::TestWithParam<int> {};
+
+TEST_P(CrashOfTheFirstNode, LeavesOneOverlay) {
+  EngineSite site{0};
+  for (std::uint32_t node = 0; node < 3; ++node) site.disks().add(site.lifecycle().add_peer());
+  site.folders().of(0).delay = seconds{2};
+  site.lifecycle().seeds().fix(0, {});
+  site.lifecycle().seeds().fix(1, {address_of(0)});
+  site.lifecycle().seeds().fix(2, {address_of(0), address_of(1)});
+  for (std::uint32_t node = 0; node < 3; ++node) site.lifecycle().start(node);
+  const auto creates = [&](std::uint32_t node, const std::string& name) {
+    const Contract contract{.durability = Durability::disk};
+    return site.await(node, open_name_call(site.peer(node), name, contract, seconds{20})).has_value();
+  };
+  site.pass(seconds{GetParam()});
+  site.crash(0);
+  site.folders().of(0).delay = {};
+  site.pass(seconds{30});
+  site.cut_off({0});
+  site.lifecycle().start(0);
+  site.pass(seconds{30});
+
+  EXPECT_FALSE(creates(0, "t") && creates(1, "t"));
+  site.cut_off({});
+  site.pass(minutes{2});
+  EXPECT_TRUE(creates(2, "u"));
+}
+INSTANTIATE_TEST_SUITE_P(Seconds, CrashOfTheFirstNode, testing::Values(1, 3, 5, 7, 9, 11, 20));
+
 TEST_F(TrueAnswers, ALeafTakesNoEarlierAnswerOfAFrozenParentForAFact) {
   const std::uint32_t leaf = site.add_device(true), parent = site.parent_of(leaf);
   const auto find = [&] { return site.await(leaf, find_name_call(site.peer(leaf), "t", seconds{5})); };

@@ -32,8 +32,8 @@ void Fleet::on_stored(Time now, std::uint64_t revision) {
     own_.on_stored(now);
 }
 
-void Fleet::start(Time now) {
-  own_.start(now);
+void Fleet::start(Time now, bool has_seeds) {
+  own_.start(now, has_seeds);
   if (peer_.self.role != NodeRole::program && own_.is_first_run()) watch_.enter_known_replicas(now);
 }
 

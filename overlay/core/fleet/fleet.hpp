@@ -32,7 +32,7 @@ class Fleet {
   [[nodiscard]] std::uint64_t revision() const;
   void on_stored(Time now, std::uint64_t revision);
 
-  void start(Time now);
+  void start(Time now, bool has_seeds);
   void on_link_up(Time now, const LinkUp& up, const LinkInfo& link);
   // The link has left the link table.
   void on_link_down(Time now, const LinkInfo& link, CloseReason why);

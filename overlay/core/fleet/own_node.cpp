@@ -14,7 +14,8 @@ constexpr Duration own_record_update_every = std::chrono::seconds{30};
 
 }  // namespace
 
-void OwnNode::start(Time now) {
+void OwnNode::start(Time now, bool has_seeds) {
+  has_seeds_ = has_seeds;
   if (peer_.self.role == NodeRole::program) return;
   if (const NodeEntry* last = peer_.nodes.find(peer_.self.id); last && !last->by_neighbour) {
     runs_ = with_run(last->runs, last->run());
@@ -35,7 +36,9 @@ void OwnNode::rise_above(const wire::Precedence& record) {
 
 void OwnNode::sign(Time now, Durable durable) {
   const Self& self = peer_.self;
-  const std::uint32_t flags = self.flags | (self.has_folder ? std::uint32_t{wire::flag_folder} : 0);
+  std::uint32_t flags = self.flags | (self.has_folder ? std::uint32_t{wire::flag_folder} : 0);
+  if (self.has_folder && self.role == NodeRole::storage && !has_seeds_ && seniority_ == 0)
+    flags |= wire::flag_founder;
   const wire::NodeRecord record{
       .node = self.id,
       .name = self.name,

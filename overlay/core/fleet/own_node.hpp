@@ -17,7 +17,7 @@ class OwnNode {
   explicit OwnNode(PeerContext& peer) : peer_{peer} {}
 
   // Continues the record that the register has restored.
-  void start(Time now);
+  void start(Time now, bool has_seeds);
   void set_phase(Time now, wire::NodePhase phase);
   [[nodiscard]] wire::NodePhase phase() const { return phase_; }
   // A majority has stored the record.
@@ -59,7 +59,7 @@ class OwnNode {
   std::uint64_t version_ = 0, seniority_ = 0, last_seniority_ = 0, since_us_ = 0, revision_ = 0;
   Time update_from_{};
   unsigned rises_ = 0;
-  bool started_ = false, outdated_ = false, is_store_usable_ = true;
+  bool started_ = false, has_seeds_ = false, outdated_ = false, is_store_usable_ = true;
 };
 
 }  // namespace boato

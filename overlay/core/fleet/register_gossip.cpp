@@ -147,7 +147,13 @@ void RegisterGossip::on(Time now, const LinkInfo& from, const wire::NodeDigest& 
 
 void RegisterGossip::on_informed(const LinkInfo& by) {
   informed_ = true;
-  peer_.membership.on_nodes_heard(by.peer);
+  note_heard(by);
+}
+
+// A storage node lists itself only once its record is stored. Its register says nothing before that.
+void RegisterGossip::note_heard(const LinkInfo& link) {
+  if ((link.flags & wire::flag_storage) == 0 || peer_.nodes.find(link.peer))
+    peer_.membership.on_nodes_heard(link.peer);
 }
 
 void RegisterGossip::pull_next(Time now) {
@@ -160,7 +166,7 @@ void RegisterGossip::pull_next(Time now) {
     differing_.erase(at);
     const LinkInfo* info = peer_.links.find(link);
     if (info && digest != peer_.nodes.digest()) return pull(now, link, 0);
-    if (info) peer_.membership.on_nodes_heard(info->peer);
+    if (info) note_heard(*info);
   }
 }
 

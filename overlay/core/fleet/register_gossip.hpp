@@ -46,6 +46,7 @@ class RegisterGossip {
   void pull(Time now, LinkId link, std::uint32_t first);
   void pull_next(Time now);
   void on_informed(const LinkInfo& by);
+  void note_heard(const LinkInfo& link);
   [[nodiscard]] bool is_over_budget() const;
   void announce(Time now);
 

@@ -41,9 +41,9 @@ void DataFolders::store_changes(const SimPeer& peer) {
   if (folder.writing || folder.stored.revision == core.state_revision()) return;
   folder.writing = true;
   folder.pending = {core.directory().declarations(), core.saved_fleet(), core.state_revision()};
-  finish_write_after(
-      folder_write_time + folder_write_time_per_node * static_cast<int>(folder.pending.fleet.nodes.size()),
-      peer.process());
+  finish_write_after(folder.delay + folder_write_time +
+                         folder_write_time_per_node * static_cast<int>(folder.pending.fleet.nodes.size()),
+                     peer.process());
 }
 
 void DataFolders::finish_write_after(Duration delay, ProcessId process) {

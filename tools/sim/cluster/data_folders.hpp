@@ -26,6 +26,7 @@ class DataFolders {
     AccessTable::Rules rules;  // A host keeps them in a file of their own.
     std::uint64_t rules_digest = 0;
     std::vector<RememberedPeer> neighbours;
+    Duration delay{0};  // Each write takes so much longer.
   };
 
   DataFolders(Scheduler& scheduler, const PeerTable& peers, bool keeps_neighbours)

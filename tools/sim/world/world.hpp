@@ -49,6 +49,7 @@ class World {
   [[nodiscard]] SimNetwork& network() { return cluster_.network; }
   [[nodiscard]] TopicCatalog& topics() { return cluster_.topics; }
   [[nodiscard]] Disks& disks() { return cluster_.disks; }
+  [[nodiscard]] DataFolders& folders() { return cluster_.folders; }
   [[nodiscard]] Checkers& checkers() { return checkers_; }
   [[nodiscard]] Monitors& monitors() { return monitors_; }
   [[nodiscard]] const Publishers& publishers() const { return publishers_; }
