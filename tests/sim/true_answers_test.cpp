@@ -320,6 +320,25 @@ TEST_P(CrashOfTheFirstNode, LeavesOneOverlay) {
 }
 INSTANTIATE_TEST_SUITE_P(Seconds, CrashOfTheFirstNode, testing::Values(1, 3, 5, 7, 9, 11, 20));
 
+TEST_F(TrueAnswers, ANodeFoundsNoOverlayWhenItsWaitingSeedHasCrashed) {
+  const std::uint32_t seed = site.lifecycle().add_peer(), node = site.lifecycle().add_peer();
+  site.lifecycle().seeds().fix(seed, {address_of(0)});
+  site.lifecycle().seeds().fix(node, {address_of(seed)});
+  site.cut_off({seed, node});
+  for (const std::uint32_t each : {seed, node}) {
+    site.disks().add(each);
+    site.lifecycle().start(each);
+  }
+  site.pass(seconds{20});
+  site.crash(seed);
+  site.pass(seconds{30});
+
+  EXPECT_FALSE(open(node, "t", on_disk));
+  site.lifecycle().start(seed);
+  reconnect();
+  EXPECT_TRUE(open(node, "t", on_disk));
+}
+
 TEST_F(TrueAnswers, ALeafTakesNoEarlierAnswerOfAFrozenParentForAFact) {
   const std::uint32_t leaf = site.add_device(true), parent = site.parent_of(leaf);
   const auto find = [&] { return site.await(leaf, find_name_call(site.peer(leaf), "t", seconds{5})); };

@@ -74,9 +74,9 @@ void Reach::count_nodes() {
 // waits for nobody, and a lookup waits for its answer.
 bool Reach::awaits_overlay(bool trusts_hearsay) const {
   const auto is_isolated = [](const LinkInfo& link) { return (link.peer_reach & wire::role_isolated) != 0; };
-  const auto founds = [](const auto& entry) { return entry.second.is_founder() && entry.second.down(); };
+  const auto is_awaited = [](const auto& entry) { return entry.second.stores && entry.second.down(); };
   return is_unfounded_ && peer_.membership.has_seeds() &&
-         (peer_.membership.awaits_seed() || std::ranges::any_of(peer_.nodes.all(), founds) ||
+         (peer_.membership.awaits_seed() || std::ranges::any_of(peer_.nodes.all(), is_awaited) ||
           (trusts_hearsay && std::ranges::any_of(peer_.links.all(), is_isolated))) &&
          std::ranges::none_of(peer_.links.all(), &LinkInfo::seedless);
 }

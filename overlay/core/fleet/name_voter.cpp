@@ -44,12 +44,12 @@ wire::Vote NameVoter::store_node(Time now, const LinkInfo& from, const wire::Vot
   wire::StatementView record;
   const auto subject = wire::parse_statement(request.statements, record) ? decode_node(record) : std::nullopt;
   if (!subject || !gossip_.merge(now, from, request.statements)) return wire::Vote::later;
-  // A founder that is down may have admitted itself, or will do so when it returns.
-  const auto founds = [&](const auto& entry) {
-    return entry.second.is_founder() && !entry.second.gone() &&
-           peer_.may_store(now, entry.first, std::nullopt);
+  // A founder admits itself, even alone after a crash.
+  const auto is_awaited = [&](const auto& entry) {
+    const NodeEntry& node = entry.second;
+    return node.is_storage_node() && node.is_founder() && peer_.may_store(now, node.id, std::nullopt);
   };
-  const bool awaits_founder = !subject->is_founder() && std::ranges::any_of(peer_.nodes.all(), founds);
+  const bool awaits_founder = !subject->is_founder() && std::ranges::any_of(peer_.nodes.all(), is_awaited);
   if (has_only_joining_nodes(peer_.nodes) &&
       (peer_.membership.awaits_seed() || !gossip_.is_informed() || awaits_founder))
     return wire::Vote::later;

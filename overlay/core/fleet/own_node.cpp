@@ -37,8 +37,7 @@ void OwnNode::rise_above(const wire::Precedence& record) {
 void OwnNode::sign(Time now, Durable durable) {
   const Self& self = peer_.self;
   std::uint32_t flags = self.flags | (self.has_folder ? std::uint32_t{wire::flag_folder} : 0);
-  if (self.has_folder && self.role == NodeRole::storage && !has_seeds_ && seniority_ == 0)
-    flags |= wire::flag_founder;
+  if (self.role == NodeRole::storage && !has_seeds_ && seniority_ == 0) flags |= wire::flag_founder;
   const wire::NodeRecord record{
       .node = self.id,
       .name = self.name,

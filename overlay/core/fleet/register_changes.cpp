@@ -28,10 +28,10 @@ void RegisterChanges::advance(Time now) {
   const auto agrees = [&](const PeerId& id) { return change_->round.is_granted_by(peer_, id); };
   std::vector<PeerId> asked = electorate.nodes();
   // The first admission founds an overlay. It needs every node that is up, since one of them may still be
-  // waiting for a seed in an overlay that exists.
+  // waiting for a seed in an overlay that exists. A node with seeds also needs those that are down.
   const bool founds = node->id == peer_.self.id && has_only_joining_nodes(peer_.nodes);
   for (const auto& [id, other] : peer_.nodes.all())
-    if (founds && other.stores && other.up()) asked.push_back(id);
+    if (founds && other.stores && (other.up() || (other.down() && !node->is_founder()))) asked.push_back(id);
   if (founds ? std::ranges::all_of(asked, agrees) : electorate.has_majority(agrees)) {
     change_.reset();
     if (node->id == peer_.self.id) return own_.admit(now);
