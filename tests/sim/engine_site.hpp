@@ -58,6 +58,7 @@ class EngineSite {
     network.block(1, 0, !peers.empty());
     if (peers.empty()) world_.end_partition(no_peer);
   }
+  void reset_connections() { world_.network().transport().cut_some(world_.now(), 1.0); }
   // It also gives each peer a step, for what the test has done to it directly.
   void pass(Duration span) {
     for (const SimPeer& each : world_.peers())

@@ -339,6 +339,19 @@ TEST_F(TrueAnswers, ANodeFoundsNoOverlayWhenItsWaitingSeedHasCrashed) {
   EXPECT_TRUE(open(node, "t", on_disk));
 }
 
+TEST_F(TrueAnswers, ANodeWhoseConnectionsWereResetCallsNoNameAbsent) {
+  const std::uint32_t device = site.add_device(false);
+  site.cut_off({2, device});
+  site.lifecycle().pause(2);
+  site.reset_connections();
+  ASSERT_TRUE(open(0, "t", on_disk));
+  site.lifecycle().resume(2);
+
+  const auto topic = site.await(2, find_name_call(site.peer(2), "t", within));
+  ASSERT_FALSE(topic);
+  EXPECT_NE(topic.error().code, Errc::no_such) << topic.error().detail;
+}
+
 TEST_F(TrueAnswers, ALeafTakesNoEarlierAnswerOfAFrozenParentForAFact) {
   const std::uint32_t leaf = site.add_device(true), parent = site.parent_of(leaf);
   const auto find = [&] { return site.await(leaf, find_name_call(site.peer(leaf), "t", seconds{5})); };

@@ -46,7 +46,8 @@ void Fleet::on_link_up(Time now, const LinkUp& up, const LinkInfo& link) {
 
 void Fleet::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
   watch_.on_link_down(now, link.peer, why);
-  if ((link.flags & wire::flag_guest) == 0 && is_silence(why)) majority_.on_silence(now);
+  if ((link.flags & wire::flag_guest) == 0 && (is_silence(why) || why == CloseReason::cut))
+    majority_.on_break(now);
 }
 
 void Fleet::on(Time now, const LinkInfo& from, const wire::NodeDigest& message) {

@@ -9,20 +9,23 @@ namespace boato {
 namespace {
 
 // The links that one partition breaks end within this time of each other.
-constexpr Duration silences_related_within = std::chrono::seconds{30};
+constexpr Duration breaks_related_within = std::chrono::seconds{30};
 constexpr Duration majority_probes_every = std::chrono::seconds{5};
 // Among many nodes, so many links stand for a majority. The register judges a side that is larger.
 constexpr std::size_t majority_links_max = 8;
 
 }  // namespace
 
-void MajorityCheck::on_silence(Time now) {
+void MajorityCheck::on_break(Time now) {
   if ((peer_.self.flags & wire::flag_guest) != 0) return;
-  while (!silences_.empty() && silences_.front() < now - silences_related_within) silences_.pop_front();
-  silences_.push_back(now);
-  const auto remaining = std::ranges::count_if(
-      peer_.links.all(), [](const LinkInfo& link) { return (link.flags & wire::flag_guest) == 0; });
-  peer_.reach.doubts_majority = peer_.reach.doubts_majority || std::ssize(silences_) >= remaining;
+  while (!breaks_.empty() && breaks_.front() < now - breaks_related_within) breaks_.pop_front();
+  breaks_.push_back(now);
+  // A node that waits for its admission may have met only this peer.
+  const auto remaining = std::ranges::count_if(peer_.links.all(), [&](const LinkInfo& link) {
+    const NodeEntry* node = peer_.nodes.find(link.peer);
+    return (link.flags & wire::flag_guest) == 0 && !(node && node->stores && node->seniority == 0);
+  });
+  peer_.reach.doubts_majority = peer_.reach.doubts_majority || std::ssize(breaks_) >= remaining;
   review(now);
 }
 
