@@ -280,6 +280,7 @@ target_sources(boato PRIVATE
   core/fleet/name_records.cpp
   core/fleet/name_voter.cpp
   core/fleet/node_watch.cpp
+  core/fleet/outage_check.cpp
   core/fleet/own_node.cpp
   core/fleet/rebalancer.cpp
   core/fleet/register_changes.cpp

@@ -57,7 +57,7 @@ class CoreParts {
   TopicTimers timers{peer, topics, replicas, channels, readers, delivery, rosters, manager, reconfigurator};
   CatchUpSurvey survey{peer, topics};
   Handover handover{peer, topics, replicas.placer(), survey};
-  Fleet fleet{peer, topics, replicas, opener, manager, rosters, survey};
+  Fleet fleet{peer, topics, replicas, opener, manager, rosters, survey, absences};
   Inspector inspector{peer, topics, rosters, last_step_};
   ViewExchange views{peer, topics, inspector};
   Introductions introductions{peer};

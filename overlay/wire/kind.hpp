@@ -125,6 +125,8 @@ enum class Kind : std::uint8_t {
   node_push = 162,
   vote_request = 163,
   vote_reply = 164,
+  outage_query = 165,
+  outage_answer = 166,
   // multicast: summaries of many filters
   summary_ask = 168,
   summary_part = 169,

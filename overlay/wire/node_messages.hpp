@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The statements of the node register, and the messages that spread them and that decide by majority.
-// The messages go only to peers with flag_register.
+// The messages go only to peers with flag_register. Older releases skip OUTAGE_QUERY.
 #pragma once
 
 #include "overlay/wire/directory_messages.hpp"
@@ -99,6 +99,21 @@ struct NodePush {
   bool ends_answer = false;  // It is the last answer to a NODE_PULL.
   std::uint32_t next = 0;    // the part at which the next NODE_PULL continues; 0: none is left
   static constexpr auto fields = Fields<&NodePush::statements, &NodePush::ends_answer, &NodePush::next>{};
+};
+
+// The sender has had no neighbour for a while. Receiver: answer OUTAGE_ANSWER.
+struct OutageQuery {
+  static constexpr Kind kind = Kind::outage_query;
+  std::uint64_t since_ms = 0;  // The outage began so long ago.
+  Incarnation last_run{};      // of the receiver, if it was a neighbour until then
+  static constexpr auto fields = Fields<&OutageQuery::since_ms, &OutageQuery::last_run>{};
+};
+
+struct OutageAnswer {
+  static constexpr Kind kind = Kind::outage_answer;
+  bool is_unbroken = false;      // The overlay has not lost its memory of any part of that time.
+  std::uint64_t running_ms = 0;  // It has run for at most so long in that time.
+  static constexpr auto fields = Fields<&OutageAnswer::is_unbroken, &OutageAnswer::running_ms>{};
 };
 
 enum class VoteStep : std::uint8_t {

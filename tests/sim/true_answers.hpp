@@ -27,7 +27,7 @@ class TrueAnswers : public testing::Test {
   static inline const Contract on_disk{.durability = Durability::disk};
   static inline const Contract ordered{.order = Order::total, .durability = Durability::disk};
 
-  explicit TrueAnswers(const CoreConfig& core = {}) : site{3, core} {}
+  explicit TrueAnswers(const CoreConfig& core = {}, std::uint32_t nodes = 3) : site{nodes, core} {}
 
   Result<Topic> open(std::uint32_t peer, const std::string& name,
                      const std::optional<Contract>& contract = {}) {
@@ -43,20 +43,20 @@ class TrueAnswers : public testing::Test {
   }
   Heard& subscribe(std::uint32_t peer, const std::string& pattern, const SubscribeOptions& options = {}) {
     Heard& heard = heard_.emplace_back();
-    const auto handler = [&heard](const Item& item) {
-      if (const auto* event = std::get_if<Event>(&item)) {
-        heard.events.emplace_back(event->text());
-        heard.numbers.push_back(event->number());
-      }
-      if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
-      const auto* status = std::get_if<Status>(&item);
-      if (status && status->kind == Status::Kind::lagging) heard.waits.push_back(status->detail);
-      if (status && status->kind == Status::Kind::topic_refused) heard.numbers.clear();
-      if (status && status->kind == Status::Kind::live) heard.history = heard.events.size();
-    };
-    auto subscription = site.await(peer, subscribe_name_call(site.peer(peer), pattern, options, handler));
+    auto subscription =
+        site.await(peer, subscribe_name_call(site.peer(peer), pattern, options, recorder(heard)));
     EXPECT_TRUE(subscription);
     if (subscription) heard.subscription = std::move(*subscription);
+    return heard;
+  }
+  // It does not wait for the call to return.
+  Heard& begin_subscription(std::uint32_t peer, const std::string& pattern) {
+    Heard& heard = heard_.emplace_back();
+    start_call<Subscription>(site.peer(peer),
+                             subscribe_name_call(site.peer(peer), pattern, {}, recorder(heard)),
+                             [&heard](Result<Subscription> made) {
+                               if (made) heard.subscription = std::move(*made);
+                             });
     return heard;
   }
   void restart_cut_off(std::uint32_t peer) {
@@ -75,6 +75,20 @@ class TrueAnswers : public testing::Test {
   }
 
  private:
+  static std::function<void(const Item&)> recorder(Heard& heard) {
+    return [&heard](const Item& item) {
+      if (const auto* event = std::get_if<Event>(&item)) {
+        heard.events.emplace_back(event->text());
+        heard.numbers.push_back(event->number());
+      }
+      if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
+      const auto* status = std::get_if<Status>(&item);
+      if (status && status->kind == Status::Kind::lagging) heard.waits.push_back(status->detail);
+      if (status && status->kind == Status::Kind::topic_refused) heard.numbers.clear();
+      if (status && status->kind == Status::Kind::live) heard.history = heard.events.size();
+    };
+  }
+
   std::deque<Heard> heard_;
 
  protected:

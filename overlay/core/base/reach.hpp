@@ -50,6 +50,8 @@ class Reach {
   [[nodiscard]] Time in_touch_since() const { return in_touch_since_; }
   // Before this time the peer may be cut off from its overlay. The reference follows later changes.
   [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
+  // The peer is in the younger half of an even split. The other half cannot know that it has missed anything.
+  [[nodiscard]] bool is_split_evenly() const { return in_younger_half_ && has_silent_nodes_; }
   // The peer has no neighbour, and the last one has fallen silent. The reference follows later changes.
   [[nodiscard]] const bool& cut_off() const { return cut_off_; }
   // When a link to a node last ended by silence.

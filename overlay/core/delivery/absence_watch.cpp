@@ -68,6 +68,18 @@ void AbsenceWatch::on_matched(Time now, const TopicState& topic, Time since) {
   if (!topic.replication) absences_[topic.tag] = {since, now + absence_settles_after, Cause::late};
 }
 
+void AbsenceWatch::on_traces_lost(Time now, Time since, Traces traces) {
+  for (const auto& topic : topics_.all()) {
+    if (!needs_absence_watch(*topic) || topic->replication) continue;
+    const TopicRecord* record = peer_.directory.find(topic->tag);
+    if (traces == Traces::of_implicit_topics && record && !record->implicit) continue;
+    Absence& absence = absence_in(*topic, since);
+    absence.since = std::min(absence.since, since);
+    absence.judge_at = std::min(absence.judge_at, now + absence_settles_after);
+    absence.may_lack_traces = true;
+  }
+}
+
 AbsenceWatch::Absence& AbsenceWatch::absence_in(const TopicState& topic, Time since) {
   const auto [at, added] = absences_.try_emplace(topic.tag, Absence{since});
   if (added)
@@ -136,6 +148,15 @@ bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fat
   });
 }
 
+// A member that has run beyond this peer's reach during the whole absence has kept the record alive.
+bool AbsenceWatch::has_kept_record(const TopicState& topic, const Absence& absence) const {
+  const auto is_still_member = [&](const StreamKey& process) {
+    return process.publisher != peer_.self.id && has_process(topic.members(), process);
+  };
+  return has_lost(topic, absence, Fate::returned, false) ||
+         (absence.cause == Cause::alone && std::ranges::any_of(absence.known, is_still_member));
+}
+
 // The topic's record names a process that has come and gone without this peer's notice. While this peer was
 // out of touch, even a subscriber counts, because it may have been the only holder of a guest's event.
 bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& absence) const {
@@ -168,6 +189,7 @@ bool AbsenceWatch::may_have_missed(const TopicState& topic, const Absence& absen
   if (was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since) return true;
   if (topic.replication || has_lost(topic, absence, Fate::returned, true)) return false;
   return has_lost(topic, absence, Fate::ended, false) ||
+         (absence.may_lack_traces && !has_kept_record(topic, absence)) ||
          (absence.cause != Cause::silence && had_unseen_member(topic, absence));
 }
 
@@ -194,6 +216,7 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
   std::erase_if(absence.lost,
                 [&](const Lost& lost) { return fate_of(topic, absence, lost) != Fate::unknown; });
   absence.judge_at = never;
+  absence.may_lack_traces = false;
   return absence.lost.empty();
 }
 

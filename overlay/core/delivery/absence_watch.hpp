@@ -26,6 +26,9 @@ class AbsenceWatch {
   void on_joined_alone(Time now, const TopicState& topic);
   // A pattern subscription is owed all events of this topic, and has only now learned of it.
   void on_matched(Time now, const TopicState& topic, Time since);
+  // The overlay may have forgotten publishers that came and went since then, without this peer's notice.
+  enum class Traces : std::uint8_t { of_implicit_topics, all };
+  void on_traces_lost(Time now, Time since, Traces traces);
   // Call it every second.
   void sweep(Time now);
 
@@ -46,7 +49,8 @@ class AbsenceWatch {
     Time judge_at = never;
     Cause cause = Cause::silence;
     std::vector<Lost> lost{};
-    std::set<StreamKey> known{};  // the members that the topic's record had named before
+    std::set<StreamKey> known{};   // the members that the topic's record had named before
+    bool may_lack_traces = false;  // The record may no longer name every member of that time.
   };
   // An absence that has ended without a gap and without a witness. Later evidence still causes the gap.
   struct Unproven {
@@ -65,6 +69,7 @@ class AbsenceWatch {
   [[nodiscard]] static Fate fate_of(const TopicState& topic, const Absence& absence, const Lost& lost);
   [[nodiscard]] static bool has_lost(const TopicState& topic, const Absence& absence, Fate fate,
                                      bool must_take_all);
+  [[nodiscard]] bool has_kept_record(const TopicState& topic, const Absence& absence) const;
   [[nodiscard]] bool had_unseen_member(const TopicState& topic, const Absence& absence) const;
   [[nodiscard]] bool may_have_missed(const TopicState& topic, const Absence& absence) const;
   // Returns true when the absence is settled.

@@ -112,7 +112,8 @@ void LeaseKeeper::sweep(Time now) {
   if (!enabled() || now < swept_at_ + lease_step) return;
   const Duration lease_min = peer_.config.directory.lease_min;
   const bool was_suspended = now - std::exchange(swept_at_, now) > 3 * lease_step;
-  if (was_suspended || now < peer_.reach.isolated_until()) hold_until_ = now + lease_min;
+  if (was_suspended || now < peer_.reach.isolated_until() || peer_.reach.is_split_evenly())
+    hold_until_ = now + lease_min;
   std::vector<TopicTag> renewed;
   for (const auto& topic : topics_.all())
     if (!topic->is_channel() && renew(now, *topic)) renewed.push_back(topic->tag);

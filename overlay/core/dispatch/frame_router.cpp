@@ -518,6 +518,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::node_push: return to<wire::NodePush>(fleet_, f);
     case Kind::vote_request: return to<wire::VoteRequest>(fleet_, f);
     case Kind::vote_reply: return to<wire::VoteReply>(fleet_, f);
+    case Kind::outage_query: return to<wire::OutageQuery>(fleet_.outages(), f);
+    case Kind::outage_answer: return to<wire::OutageAnswer>(fleet_.outages(), f);
 
     case Kind::neighbor: return to_membership<wire::Neighbor>(f);
     case Kind::accept: return to_membership<wire::Accept>(f);

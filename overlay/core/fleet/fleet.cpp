@@ -33,6 +33,7 @@ void Fleet::on_stored(Time now, std::uint64_t revision) {
 }
 
 void Fleet::start(Time now, bool has_seeds) {
+  outages_.start(now);
   own_.start(now, has_seeds);
   if (peer_.self.role != NodeRole::program && own_.is_first_run()) watch_.enter_known_replicas(now);
 }
@@ -118,6 +119,7 @@ void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
 void Fleet::sweep(Time now) {
   if (peer_.leaving) return;
   gossip_.sweep(now);
+  outages_.sweep(now);
   if (peer_.self.is_leaf()) return survey_.expire(now);
   own_.sweep(now);
   const Journal& disk = replicas_.disk_journal();

@@ -7,6 +7,7 @@
 #include "overlay/core/fleet/name_decider.hpp"
 #include "overlay/core/fleet/name_voter.hpp"
 #include "overlay/core/fleet/node_watch.hpp"
+#include "overlay/core/fleet/outage_check.hpp"
 #include "overlay/core/fleet/rebalancer.hpp"
 #include "overlay/core/fleet/register_changes.hpp"
 #include "overlay/core/fleet/stop_guard.hpp"
@@ -18,13 +19,14 @@ namespace boato {
 class Fleet {
  public:
   Fleet(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas, ReplicaOpener& opener,
-        TopicManager& manager, RosterDriver& rosters, CatchUpSurvey& survey)
+        TopicManager& manager, RosterDriver& rosters, CatchUpSurvey& survey, AbsenceWatch& absences)
       : peer_{peer},
         topics_{topics},
         replicas_{replicas},
         opener_{opener},
         survey_{survey},
-        cleaner_{peer, topics, replicas, manager, rosters, survey} {}
+        cleaner_{peer, topics, replicas, manager, rosters, survey},
+        outages_{peer, absences} {}
 
   void restore(Time now, const SavedFleet& saved);
   [[nodiscard]] SavedFleet saved() const;
@@ -55,6 +57,7 @@ class Fleet {
   [[nodiscard]] NameDecider& decider() { return decider_; }
   [[nodiscard]] const NameDecider& decider() const { return decider_; }
   [[nodiscard]] StopGuard& stop_guard() { return stop_guard_; }
+  [[nodiscard]] OutageCheck& outages() { return outages_; }
 
  private:
   void apply_changes(Time now, const std::set<PeerId>& changed);
@@ -74,6 +77,7 @@ class Fleet {
   StopGuard stop_guard_{peer_, topics_, replicas_.placer(), survey_};
   Rebalancer rebalancer_{peer_, topics_, replicas_.placer(), survey_};
   CopyCleaner cleaner_;
+  OutageCheck outages_;
   std::uint64_t stored_revision_ = 0, own_revision_ = 0;
   std::uint64_t own_record_stored_at_ = 0;  // the first revision that has the own record
   std::set<PeerId> storage_nodes_up_;

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/fleet/outage_check.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace boato {
+namespace {
+
+// A restarted neighbour has met the other nodes by then.
+constexpr Duration outage_queried_after = std::chrono::seconds{4};
+// Release 0.4.0 does not answer.
+constexpr Duration outage_judged_after = std::chrono::seconds{8};
+
+std::uint64_t whole_ms(Duration span) {
+  return static_cast<std::uint64_t>(std::chrono::ceil<std::chrono::milliseconds>(span).count());
+}
+
+}  // namespace
+
+void OutageCheck::start(Time now) {
+  started_at_ = now;
+  for (const auto& [id, node] : peer_.nodes.all())
+    if (node.up() || id == peer_.self.id) stored_runs_.push_back({id, node.incarnation});
+}
+
+bool OutageCheck::is_away(Time now) const {
+  const bool needs_neighbour = peer_.self.role == NodeRole::program && peer_.membership.has_seeds();
+  return peer_.reach.is_out_of_touch(now) || peer_.reach.cut_off() ||
+         (needs_neighbour && peer_.membership.active().empty());
+}
+
+// A sweep that comes late follows a suspension of the process.
+void OutageCheck::sweep(Time now) {
+  const bool was_suspended = !has_outage_ && in_touch_at_ != never && !neighbours_.empty() &&
+                             now - in_touch_at_ >= outage_queried_after;
+  if (is_away(now) || was_suspended) {
+    has_outage_ = in_touch_at_ != never;
+    was_alone_ = was_alone_ || was_suspended || peer_.membership.active().empty();
+    has_asked_ = false;
+    returned_at_ = never;
+  } else if (has_outage_) {
+    returned_at_ = std::min(returned_at_, now);
+    const bool asks = was_alone_ && peer_.self.role == NodeRole::program;
+    if (!asks || now >= returned_at_ + outage_judged_after)
+      end_outage(now, returned_at_ - in_touch_at_);
+    else if (now >= returned_at_ + outage_queried_after && !std::exchange(has_asked_, true))
+      ask(now);
+  } else {
+    in_touch_at_ = now;
+    was_alone_ = false;
+    neighbours_.clear();
+    for (const ActivePeer& neighbour : peer_.membership.active())
+      if (const LinkInfo* link = peer_.links.find(neighbour.link))
+        neighbours_.push_back({link->peer, link->incarnation});
+  }
+}
+
+// A former neighbour can also account for its own restart.
+void OutageCheck::ask(Time now) {
+  const LinkInfo* asked = nullptr;
+  wire::OutageQuery query{.since_ms = whole_ms(now - in_touch_at_)};
+  for (const ActivePeer& neighbour : peer_.membership.active()) {
+    const LinkInfo* link = peer_.links.find(neighbour.link);
+    if (!link || (link->flags & wire::flag_guest) != 0 || query.last_run != Incarnation{}) continue;
+    asked = link;
+    const auto former = std::ranges::find(neighbours_, link->peer, &Run::peer);
+    if (former != neighbours_.end()) query.last_run = former->incarnation;
+  }
+  if (!asked) return;
+  queried_outage_ = in_touch_at_;
+  peer_.fx.send(asked->id, Flow::control, query);
+}
+
+void OutageCheck::on(Time now, const LinkInfo& from, const wire::OutageQuery& message) {
+  const std::uint64_t uptime_ms = whole_ms(now - started_at_);
+  const bool follows_last_run = std::ranges::count(stored_runs_, Run{peer_.self.id, message.last_run}) > 0;
+  const bool has_witness = std::ranges::any_of(stored_runs_, [&](const Run& run) {
+    const NodeEntry* node = peer_.nodes.find(run.peer);
+    return run.peer != peer_.self.id && node && node->up() && node->incarnation == run.incarnation;
+  });
+  const bool is_only_node = follows_last_run && peer_.nodes.present() == 1;
+  peer_.fx.send(from.id, Flow::control,
+                wire::OutageAnswer{.is_unbroken = uptime_ms >= message.since_ms || is_only_node ||
+                                                  (follows_last_run && has_witness),
+                                   .running_ms = is_only_node ? uptime_ms : message.since_ms});
+}
+
+void OutageCheck::on(Time now, const LinkInfo& /*from*/, const wire::OutageAnswer& message) {
+  const Time since = std::exchange(queried_outage_, never);
+  if (since == never) return;
+  if (!message.is_unbroken) absences_.on_traces_lost(now, since, AbsenceWatch::Traces::all);
+  if (!has_asked_ || since != in_touch_at_) return;
+  const std::chrono::milliseconds running{std::min(message.running_ms, whole_ms(returned_at_ - since))};
+  end_outage(now, running);
+}
+
+// A lease is renewed when a third has passed, and an outage is noticed some seconds after it has begun.
+void OutageCheck::end_outage(Time now, Duration unobserved) {
+  if (unobserved >= peer_.config.directory.lease_min / 2)
+    absences_.on_traces_lost(now, in_touch_at_, AbsenceWatch::Traces::of_implicit_topics);
+  has_outage_ = has_asked_ = false;
+  in_touch_at_ = now;
+  returned_at_ = never;
+}
+
+}  // namespace boato

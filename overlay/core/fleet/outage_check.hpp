@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds out whether the overlay may have forgotten a publisher that came and went while this peer was out of
+// touch, and answers that question for its neighbours.
+//
+// The only trace of such a publisher is its entry in the topic's record. The entry ends with the lease of an
+// implicit topic, and with the last process that knows it. A restarted node dials the other nodes, so only a
+// peer that is no node can miss whole runs of the overlay. Such a peer asks a neighbour after its return.
+#pragma once
+
+#include "overlay/core/delivery/absence_watch.hpp"
+#include "overlay/wire/node_messages.hpp"
+
+#include <vector>
+
+namespace boato {
+
+class OutageCheck {
+ public:
+  OutageCheck(PeerContext& peer, AbsenceWatch& absences) : peer_{peer}, absences_{absences} {}
+
+  // Call it while the register still has the records from the data folder.
+  void start(Time now);
+  // Call it every second.
+  void sweep(Time now);
+  void on(Time now, const LinkInfo& from, const wire::OutageQuery& message);
+  void on(Time now, const LinkInfo& from, const wire::OutageAnswer& message);
+
+ private:
+  struct Run {
+    PeerId peer;
+    Incarnation incarnation;
+    bool operator==(const Run&) const = default;
+  };
+
+  [[nodiscard]] bool is_away(Time now) const;
+  void ask(Time now);
+  void end_outage(Time now, Duration unobserved);
+
+  PeerContext& peer_;
+  AbsenceWatch& absences_;
+  std::vector<Run> stored_runs_;  // the nodes that were up when the previous run of this peer ended
+  std::vector<Run> neighbours_;   // the last ones before an outage
+  Time started_at_{};
+  Time in_touch_at_ = never;  // the last sweep before an outage
+  Time returned_at_ = never;  // never: no outage awaits its verdict.
+  Time queried_outage_ = never;
+  bool has_outage_ = false, has_asked_ = false, was_alone_ = false;
+};
+
+}  // namespace boato

@@ -1,0 +1,161 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a subscriber of a topic without replicas is told when it returns, and the overlay has no trace of the
+// events that it may have missed.
+#include "tests/sim/true_answers.hpp"
+
+namespace boato::sim {
+namespace {
+
+class ReturningSubscriber : public TrueAnswers, public testing::WithParamInterface<bool> {
+ protected:
+  explicit ReturningSubscriber(std::uint32_t nodes = 3) : TrueAnswers{{}, nodes} {}
+
+  void SetUp() override {
+    device = site.add_device(GetParam());
+    heard = &subscribe(device, "t");
+    site.pass(seconds{30});
+  }
+  // The publisher gets a receipt, because it sees no subscriber.
+  void publish_and_leave() {
+    const std::uint32_t publisher = site.add_device(false);
+    publish(open(publisher, "t"), "event");
+    site.lifecycle().leave(publisher);
+    site.pass(seconds{2});
+  }
+  void crash_nodes() {
+    for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+    site.pass(seconds{1});
+  }
+  void start_nodes() {
+    for (std::uint32_t node = 0; node < 3; ++node) site.lifecycle().start(node);
+  }
+
+  std::uint32_t device = 0;
+  const Heard* heard = nullptr;
+};
+INSTANTIATE_TEST_SUITE_P(ProgramAndLeaf, ReturningSubscriber, testing::Bool());
+
+TEST_P(ReturningSubscriber, GetsAGapIfTheNodesHaveRunWithoutIt) {
+  crash_nodes();
+  site.cut_off({device});
+  start_nodes();
+  publish_and_leave();
+  crash_nodes();
+  start_nodes();
+  reconnect();
+
+  EXPECT_THAT(heard->events, IsEmpty());
+  EXPECT_THAT(heard->gaps, ElementsAre("absence"));
+}
+
+TEST_P(ReturningSubscriber, GetsAGapIfTheTopicHasEndedSinceItsLinksWereReset) {
+  crash_nodes();
+  site.cut_off({device});
+  start_nodes();
+  publish_and_leave();
+  site.pass(minutes{4});
+  reconnect();
+
+  EXPECT_THAT(heard->events, IsEmpty());
+  EXPECT_THAT(heard->gaps, ElementsAre("absence"));
+}
+
+// The parent of a leaf stays a member, and keeps the event.
+TEST_P(ReturningSubscriber, GetsTheEventOrAGapAfterItWasCutOff) {
+  site.cut_off({device});
+  site.pass(minutes{3});
+  publish_and_leave();
+  site.pass(minutes{3});
+  reconnect();
+
+  EXPECT_EQ(heard->events.size(), GetParam() ? 1U : 0U);
+  EXPECT_EQ(heard->gaps.size(), GetParam() ? 0U : 1U);
+}
+
+TEST_P(ReturningSubscriber, GetsAGapAfterItWasCutOffWithItsNode) {
+  site.cut_off({device, GetParam() ? site.parent_of(device) : 0});
+  site.pass(minutes{3});
+  publish_and_leave();
+  site.pass(minutes{3});
+  reconnect();
+
+  EXPECT_THAT(heard->events, IsEmpty());
+  EXPECT_THAT(heard->gaps, ElementsAre("absence"));
+}
+
+TEST_P(ReturningSubscriber, GetsTheEventOrAGapAfterItWasSuspended) {
+  site.lifecycle().pause(device);
+  site.pass(minutes{3});
+  publish_and_leave();
+  site.pass(minutes{3});
+  site.lifecycle().resume(device);
+  site.pass(minutes{2});
+
+  EXPECT_EQ(heard->events.size(), GetParam() ? 1U : 0U);
+  EXPECT_EQ(heard->gaps.size(), GetParam() ? 0U : 1U);
+}
+
+TEST_P(ReturningSubscriber, GetsNoGapIfANodeHasAlwaysRun) {
+  for (std::uint32_t node = 0; node < 3; ++node) {
+    site.crash(node);
+    site.pass(seconds{2});
+    site.lifecycle().start(node);
+    site.pass(seconds{20});
+  }
+  site.reset_connections();
+  site.pass(minutes{2});
+
+  EXPECT_THAT(heard->gaps, IsEmpty());
+}
+
+class SubscriberOfTheOnlyNode : public ReturningSubscriber {
+ protected:
+  SubscriberOfTheOnlyNode() : ReturningSubscriber{1} { site.lifecycle().seeds().fix(0, {}); }
+};
+INSTANTIATE_TEST_SUITE_P(ProgramAndLeaf, SubscriberOfTheOnlyNode, testing::Bool());
+
+TEST_P(SubscriberOfTheOnlyNode, GetsNoGapForARestart) {
+  site.crash(0);
+  site.pass(minutes{2});
+  site.lifecycle().start(0);
+  site.pass(minutes{1});
+  publish_and_leave();
+
+  EXPECT_THAT(heard->events, ElementsAre("event"));
+  EXPECT_THAT(heard->gaps, IsEmpty());
+}
+
+TEST_P(SubscriberOfTheOnlyNode, GetsAGapForARunThatItHasNotSeen) {
+  site.crash(0);
+  site.pass(seconds{1});
+  site.cut_off({device});
+  site.lifecycle().start(0);
+  publish_and_leave();
+  site.crash(0);
+  site.lifecycle().start(0);
+  reconnect();
+
+  EXPECT_THAT(heard->gaps, ElementsAre("absence"));
+}
+
+TEST_F(TrueAnswers, NeitherHalfOfAnEvenSplitForgetsAPublisherThatTheOtherHasMissed) {
+  const std::uint32_t fourth = site.lifecycle().add_peer();
+  site.disks().add(fourth);
+  site.lifecycle().start(fourth);
+  site.pass(seconds{20});
+  const Heard &first = subscribe(0, "a"), &second = subscribe(fourth, "b");
+  const std::uint32_t to_first = site.add_device(false), to_second = site.add_device(false);
+  site.cut_off({0, 1, to_second});
+  site.pass(minutes{3});
+  publish(open(to_first, "a"), "event");
+  publish(open(to_second, "b"), "event");
+  for (const std::uint32_t publisher : {to_first, to_second}) site.lifecycle().leave(publisher);
+  site.pass(minutes{3});
+  reconnect();
+
+  EXPECT_THAT(first.gaps, ElementsAre("absence"));
+  EXPECT_THAT(second.gaps, ElementsAre("absence"));
+}
+
+}  // namespace
+}  // namespace boato::sim
