@@ -183,9 +183,13 @@ void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer)
       (wish.reader == LocalReplicas::value_reader && wish.to == LinkId{}))
     return core->local_replicas.on_read(wish, answer);
   if (wish.reader == announcements_reader) {
-    if (const TopicRecord* record = core->peer.directory.find(topic->application_topic().tag))
-      on_last_announcements(topic->application_topic(), *record, answer);
-    return core->topics.schedule_sequencer(topic->application_topic());
+    TopicState& ordered = topic->application_topic();
+    if (const TopicRecord* record = core->peer.directory.find(ordered.tag)) {
+      const std::vector<NumberedRun> runs = announced_runs_in(answer, *record, ordered.ordering->early);
+      if (ordered.voter()) skip_announced_runs(*ordered.voter(), runs);
+      core->delivery.on_stored_runs(now, ordered, runs);
+    }
+    return core->topics.schedule_sequencer(ordered);
   }
   if (wish.reader == LogRebuilder::reader && wish.to == LinkId{})
     core->channels.on_announcements(now, topic->application_topic(), answer);

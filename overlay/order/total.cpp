@@ -451,13 +451,13 @@ void TotalOrder::plan(Time now) {
     return;
   }
   const bool hole = first_known() > next_;
-  if (planned_for_ == next_ && (hole ? hole_at_ : ask_at_) != never) return;
+  if (planned_for_ == next_ && (hole ? hole_at_ != never : ask_at_ != never && hole_at_ == never)) return;
   planned_for_ = next_;
   // Who begins later than at 1 was told where, and is owed all from there on.
   const bool awaits_first = subscribed_at_ < now - config_.hole_at_first;
   const bool beginning = (first_ && next_ == 1 && !awaits_first) || next_ < old_below_;
   hole_at_ = hole ? now + (beginning ? config_.hole_at_first : config_.hole_wait) : never;
-  ask_at_ = hole ? never : now + config_.ask_after;
+  ask_at_ = now + (hole ? config_.hole_at_first : config_.ask_after);
   if (hole && next_ < waited_below_)
     hole_at_ = now;
   else if (hole && !beginning && !runs_.empty())

@@ -103,6 +103,7 @@ class TotalOrder {
   // on_deadline() would pass the missing numbers. The owner calls extend_hole() first, unless it has evidence
   // that no announcement names them.
   [[nodiscard]] bool hole_is_due(Time now) const { return hole_at_ <= now; }
+  [[nodiscard]] bool has_hole() const { return hole_at_ != never; }
   void extend_hole(Time now) { hole_at_ = now + std::chrono::milliseconds{250}; }
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const {

@@ -27,7 +27,8 @@ class TrueAnswers : public testing::Test {
   static inline const Contract on_disk{.durability = Durability::disk};
   static inline const Contract ordered{.order = Order::total, .durability = Durability::disk};
 
-  explicit TrueAnswers(const CoreConfig& core = {}, std::uint32_t nodes = 3) : site{nodes, core} {}
+  explicit TrueAnswers(const CoreConfig& core = {}, std::uint32_t nodes = 3, Duration age = seconds{20})
+      : site{nodes, core, age} {}
 
   Result<Topic> open(std::uint32_t peer, const std::string& name,
                      const std::optional<Contract>& contract = {}) {

@@ -141,6 +141,12 @@ bool TopicState::has_all_announcements(Time now, std::uint64_t number) {
   return is_complete;
 }
 
+// The later verdict on the hole needs newer answers, so this inquiry has another occasion.
+void TopicState::look_for_announcements(Time now, std::uint64_t number) {
+  constexpr std::uint64_t early = std::uint64_t{1} << 62;
+  static_cast<void>(channel().multicast.judge().knows_frontiers(now, early | number));
+}
+
 LogFloor TopicState::own_floor() const {
   if (!history_server || !ordering) return {};
   const LogFloor& floor = history_server->trimmer.floor();

@@ -112,6 +112,8 @@ class TopicState {
   [[nodiscard]] bool knows_quorum() const;
   // The order channel has everything that its replicas had when the sequence number was first missed.
   [[nodiscard]] bool has_all_announcements(Time now, std::uint64_t number);
+  // Asks the replicas for the streams of the order channel. No member advertises that of an ended leader.
+  void look_for_announcements(Time now, std::uint64_t number);
   // Some of the unreachable peers that may hold missing events or sequence numbers.
   [[nodiscard]] std::vector<PeerId> awaited_peers() const;
   // This number changes whenever a frontier or the roster does.

@@ -159,6 +159,17 @@ void DeliveryPipeline::on_polled_runs(Time now, TopicState& topic, std::span<con
   release(now, topic);
 }
 
+// A voter without a journal goes on waiting for the position, because the other voters may be far ahead.
+void DeliveryPipeline::on_stored_runs(Time now, TopicState& topic, std::span<const NumberedRun> runs) {
+  TotalOrder* const total = topic.delivery.total();
+  for (const NumberedRun& run : runs) {
+    topic.channel().multicast.raise_mark({run.generation, run.end() - 1});
+    if (total && total->begun() && run.generation == total->generation()) total->on_run(run, peer_.fx);
+  }
+  if (!topic.voter()) on_position_known(now, topic);
+  release(now, topic);
+}
+
 void DeliveryPipeline::apply_announced(Time now, TopicState& topic, const NumberedRun& run) {
   apply_run(topic, run);
   if (topic.contract().hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
@@ -277,8 +288,12 @@ void DeliveryPipeline::on_newest_number(Time now, const LinkInfo& from, TopicSta
 
 void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
   if (topic.ordering) queries_.report_generation(now, topic);
-  if (const TotalOrder* total = topic.delivery.total(); total && total->asks(now))
-    total->each_missing([&](StreamTag tag, Seq upto) { topic.multicast.expect(now, tag, upto); });
+  if (const TotalOrder* total = topic.delivery.total(); total && total->asks(now)) {
+    if (total->has_hole())
+      topic.look_for_announcements(now, total->next_number());
+    else
+      total->each_missing([&](StreamTag tag, Seq upto) { topic.multicast.expect(now, tag, upto); });
+  }
   if (TotalOrder* total = topic.delivery.total();
       total && total->hole_is_due(now) && !topic.has_all_announcements(now, total->next_number()))
     total->extend_hole(now);

@@ -40,6 +40,8 @@ class DeliveryPipeline {
   void on(const LinkInfo& from, const wire::KnownGeneration& message);
   void on(const LinkInfo& from, const wire::NumbersAsk& message) { polls_.on(from, message); }
   void on_polled_runs(Time now, TopicState& topic, std::span<const NumberedRun> runs);
+  // The last announcements in the store of a replica that has started.
+  void on_stored_runs(Time now, TopicState& topic, std::span<const NumberedRun> runs);
   void on_newest_number(Time now, const LinkInfo& from, TopicState& channel, const wire::StartTell& tell);
   void on_deadline(Time now, TopicState& topic);
 

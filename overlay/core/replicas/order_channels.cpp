@@ -56,6 +56,9 @@ void OrderChannels::open(Time now, TopicState& topic, const TopicRecord& record)
   topic.ordering.emplace(topics_.insert(now, channel, &topic));
   replicas_.open_log(now, topic.channel(), channel);
   if (topic.replica() && topic.replication->set.has(peer_.self.id)) start_voter(now, topic, record);
+  if (!topic.on_disk() || !read_last_announcements(topic, peer_.fx)) return;
+  if (OrderVoter* voter = topic.voter()) voter->set_checks_announcements(!voter->committed().empty());
+  if (topic.channel().multicast.mark() == 0) topic.ordering->await_position(now + position_timeout);
 }
 
 void OrderChannels::continue_own_stream(Time now, TopicState& topic) {
@@ -204,7 +207,6 @@ void OrderChannels::start_voter(Time now, TopicState& topic, const TopicRecord& 
     const OrderVoterView view = o.voter()->view();
     o.announced.resume(view.generation, view.number);
     o.channel().multicast.raise_mark({view.generation, view.number});
-    read_last_announcements(topic, peer_.fx);
     if (peer_.links.size() > 0) o.voter()->ask_for_leader(now, peer_.fx);
   } else {
     if (has_never_voted) o.voter()->continue_incarnation(*founder);
