@@ -357,5 +357,19 @@ TEST_P(CrashAtTheReceipt, LeavesTheEventInTheHistory) {
 INSTANTIATE_TEST_SUITE_P(Replicas, CrashAtTheReceipt,
                          testing::Combine(testing::Values(1, 3), testing::Values(0, 1, 2)));
 
+TEST_F(TrueAnswers, APublisherWithASlowClockVouchesForANewEventAfterOneOfUnknownAge) {
+  site.lifecycle().skew_clock(1, -minutes{60}, 0);
+  const auto topic = open(1, "t");
+  publish(topic, "just before");
+  site.pass(milliseconds{700});
+  const Heard& heard = subscribe(0, "t");
+  site.pass(seconds{50});
+  publish(topic, "new");
+  site.pass(seconds{10});
+
+  EXPECT_THAT(heard.events, ElementsAre("new"));
+  EXPECT_THAT(heard.gaps, IsEmpty());
+}
+
 }  // namespace
 }  // namespace boato::sim

@@ -178,7 +178,9 @@ bool StartSurvey::on_answer(Time now, const DirectMessage& message, const Echo& 
   const StreamTag own = wire::stream_tag(*core_.self().crypto, record->id, message.from, message.incarnation);
   StartEvidence& evidence = *survey->second.evidence;
   for (PastPosition& position : positions) {
-    const bool is_first_hand = position.stream == own && position.least == position.most;
+    // Replicas may date the events that their publisher cannot. Other members are no better witnesses.
+    const bool is_first_hand =
+        position.stream == own && (position.least == position.most || record->replicas.empty());
     if (!knows_all) position.most = position.least;
     merge_position(evidence, position, is_first_hand);
   }
