@@ -13,12 +13,13 @@ class ReturningSubscriber : public TrueAnswers, public testing::WithParamInterfa
   void SetUp() override {
     device = site.add_device(GetParam());
     heard = &subscribe(device, "t");
+    pattern = &subscribe(device, "+");
     site.pass(seconds{30});
   }
   // The publisher gets a receipt, because it sees no subscriber.
-  void publish_and_leave() {
+  void publish_and_leave(const std::string& topic = "t") {
     const std::uint32_t publisher = site.add_device(false);
-    publish(open(publisher, "t"), "event");
+    publish(open(publisher, topic), "event");
     site.lifecycle().leave(publisher);
     site.pass(seconds{2});
   }
@@ -31,7 +32,7 @@ class ReturningSubscriber : public TrueAnswers, public testing::WithParamInterfa
   }
 
   std::uint32_t device = 0;
-  const Heard* heard = nullptr;
+  Heard *heard = nullptr, *pattern = nullptr;
 };
 INSTANTIATE_TEST_SUITE_P(ProgramAndLeaf, ReturningSubscriber, testing::Bool());
 
@@ -95,6 +96,73 @@ TEST_P(ReturningSubscriber, GetsTheEventOrAGapAfterItWasSuspended) {
   EXPECT_EQ(heard->gaps.size(), GetParam() ? 0U : 1U);
 }
 
+TEST_P(ReturningSubscriber, GetsAGapInAPatternForATopicThatItHasNeverSeen) {
+  heard->subscription.cancel();
+  crash_nodes();
+  site.cut_off({device});
+  start_nodes();
+  publish_and_leave("u");
+  crash_nodes();
+  start_nodes();
+  reconnect();
+
+  EXPECT_THAT(pattern->gaps, testing::Contains("absence"));
+}
+
+TEST_P(ReturningSubscriber, GetsAGapIfTheOtherSideOfAPartitionHasRestarted) {
+  const std::uint32_t own = GetParam() ? site.parent_of(device) : 0;
+  const Heard& at_node = subscribe(own, "u");
+  const std::uint32_t publisher = site.add_device(false);
+  site.cut_off({device, own});
+  site.pass(seconds{15});
+  publish(open(publisher, "u"), "event");
+  site.crash(publisher);
+  for (const std::uint32_t node : {(own + 1) % 3, (own + 2) % 3}) site.crash(node);
+  for (const std::uint32_t node : {(own + 1) % 3, (own + 2) % 3}) site.lifecycle().start(node);
+  reconnect();
+
+  EXPECT_THAT(at_node.gaps, ElementsAre("absence"));
+  EXPECT_THAT(heard->gaps, ElementsAre("absence"));
+}
+
+TEST_P(ReturningSubscriber, GetsAGapIfItHasStartedOffline) {
+  restart_cut_off(device);
+  const Heard& offline = begin_subscription(device, "u");
+  site.pass(minutes{1});
+  publish_and_leave("u");
+  site.pass(minutes{3});
+  reconnect();
+
+  EXPECT_THAT(offline.gaps, testing::SizeIs(1));
+}
+
+TEST_F(TrueAnswers, AColdStartOfAllNodesCausesNoGap) {
+  for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+  site.lifecycle().start(0);
+  const Heard &named = begin_subscription(0, "t"), &pattern = begin_subscription(0, "+");
+  for (const std::uint32_t node : {1U, 2U}) {
+    site.pass(seconds{8});
+    site.lifecycle().start(node);
+  }
+  site.pass(minutes{1});
+
+  EXPECT_THAT(named.gaps, IsEmpty());
+  EXPECT_THAT(pattern.gaps, IsEmpty());
+}
+
+TEST_F(TrueAnswers, ANodeThatStartsCutOffGetsAGapIfTheOthersHaveRestarted) {
+  restart_cut_off(0);
+  const Heard& pattern = begin_subscription(0, "+");
+  site.pass(seconds{3});
+  publish(open(1, "t"), "event");
+  for (const std::uint32_t node : {1U, 2U}) site.crash(node);
+  site.cut_off({});
+  for (const std::uint32_t node : {1U, 2U}) site.lifecycle().start(node);
+  site.pass(minutes{1});
+
+  EXPECT_THAT(pattern.gaps, ElementsAre("absence"));
+}
+
 TEST_P(ReturningSubscriber, GetsNoGapIfANodeHasAlwaysRun) {
   for (std::uint32_t node = 0; node < 3; ++node) {
     site.crash(node);
@@ -106,6 +174,7 @@ TEST_P(ReturningSubscriber, GetsNoGapIfANodeHasAlwaysRun) {
   site.pass(minutes{2});
 
   EXPECT_THAT(heard->gaps, IsEmpty());
+  EXPECT_THAT(pattern->gaps, IsEmpty());
 }
 
 class SubscriberOfTheOnlyNode : public ReturningSubscriber {

@@ -56,6 +56,7 @@ class Reach {
   [[nodiscard]] const bool& cut_off() const { return cut_off_; }
   // When a link to a node last ended by silence.
   [[nodiscard]] Time last_silence() const { return last_silence_; }
+  [[nodiscard]] bool has_silent_nodes() const { return has_silent_nodes_; }
   [[nodiscard]] bool has_met_a_peer() const { return met_a_peer_; }
   // The nodes of which this peer must reach half, by rising id.
   [[nodiscard]] std::vector<const NodeEntry*> counted_nodes() const;

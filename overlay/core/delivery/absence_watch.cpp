@@ -69,6 +69,7 @@ void AbsenceWatch::on_matched(Time now, const TopicState& topic, Time since) {
 }
 
 void AbsenceWatch::on_traces_lost(Time now, Time since, Traces traces) {
+  if (patterns_told_at_ == never || patterns_told_at_ < since) tell_patterns(now, since);
   for (const auto& topic : topics_.all()) {
     if (!needs_absence_watch(*topic) || topic->replication) continue;
     const TopicRecord* record = peer_.directory.find(topic->tag);
@@ -126,7 +127,7 @@ void AbsenceWatch::note_return(Time now, Time absent_since) {
 // An implicit topic can begin and end within the absence, and leaves no trace then.
 void AbsenceWatch::end_own_absence(Time now) {
   const Time since = std::exchange(away_since_, never);
-  if (now - since >= peer_.config.directory.lease_min) report({}, since);
+  if (now - since >= peer_.config.directory.lease_min) tell_patterns(now, since);
   note_return(now, since);
   for (auto& [tag, absence] : absences_)
     if (absence.cause == Cause::own) absence.judge_at = now + absence_settles_after;
@@ -148,13 +149,15 @@ bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fat
   });
 }
 
-// A member that has run beyond this peer's reach during the whole absence has kept the record alive.
+// A member that has run beyond this peer's reach during the whole absence has kept the record alive, unless
+// it is a leaf.
 bool AbsenceWatch::has_kept_record(const TopicState& topic, const Absence& absence) const {
-  const auto is_still_member = [&](const StreamKey& process) {
-    return process.publisher != peer_.self.id && has_process(topic.members(), process);
+  const auto is_keeper = [&](const StreamKey& process) {
+    return process.publisher != peer_.self.id && has_process(topic.members(), process) &&
+           (topic.members().find(process.publisher)->flags & wire::flag_leaf) == 0;
   };
-  return has_lost(topic, absence, Fate::returned, false) ||
-         (absence.cause == Cause::alone && std::ranges::any_of(absence.known, is_still_member));
+  return std::ranges::any_of(absence.lost, is_keeper, &Lost::process) ||
+         (absence.cause == Cause::alone && std::ranges::any_of(absence.known, is_keeper));
 }
 
 // The topic's record names a process that has come and gone without this peer's notice. While this peer was
@@ -300,6 +303,11 @@ void AbsenceWatch::watch_crowded_topics(Time now) {
         !topic->history_server->transfer)
       replicas_.start_state_transfer(now, topics_.edit(*topic), r.set, r.number);
   }
+}
+
+void AbsenceWatch::tell_patterns(Time now, Time since) {
+  patterns_told_at_ = now;
+  report({}, since);
 }
 
 void AbsenceWatch::report(TopicTag topic, Time since) {

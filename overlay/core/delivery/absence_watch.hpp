@@ -78,6 +78,7 @@ class AbsenceWatch {
   bool review(const TopicState& topic, Unproven& absence);
   void review_unproven(Time now);
   void watch_crowded_topics(Time now);
+  void tell_patterns(Time now, Time since);
   void report(TopicTag topic, Time since);
 
   PeerContext& peer_;
@@ -86,6 +87,7 @@ class AbsenceWatch {
   std::map<TopicTag, Absence> absences_;
   std::map<TopicTag, Unproven> unproven_;
   Time review_at_{};
+  Time patterns_told_at_ = never;
   Time away_since_ = never;
   Time accompanied_at_ = never;  // The peer last had a neighbour then.
   bool is_alone_ = false;

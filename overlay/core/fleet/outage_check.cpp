@@ -8,6 +8,10 @@
 namespace boato {
 namespace {
 
+// The host of a node that has ended refuses a connection sooner, and the other nodes have linked again by
+// then.
+constexpr Duration nodes_answer_within = std::chrono::seconds{2};
+constexpr std::size_t unreached_nodes_max = 64;
 // A restarted neighbour has met the other nodes by then.
 constexpr Duration outage_queried_after = std::chrono::seconds{4};
 // Release 0.4.0 does not answer.
@@ -20,7 +24,7 @@ std::uint64_t whole_ms(Duration span) {
 }  // namespace
 
 void OutageCheck::start(Time now) {
-  started_at_ = now;
+  started_at_ = in_touch_at_ = now;
   for (const auto& [id, node] : peer_.nodes.all())
     if (node.up() || id == peer_.self.id) stored_runs_.push_back({id, node.incarnation});
 }
@@ -31,25 +35,43 @@ bool OutageCheck::is_away(Time now) const {
          (needs_neighbour && peer_.membership.active().empty());
 }
 
+void OutageCheck::note_unreached_nodes(Time now) {
+  may_be_split_ = may_be_split_ || peer_.reach.has_silent_nodes();
+  for (const auto& [id, node] : peer_.nodes.all()) {
+    if (unreached_.size() >= unreached_nodes_max) return;
+    if (id == peer_.self.id || node.gone() || peer_.links.find(id)) continue;
+    may_be_split_ = may_be_split_ || (node.up() && now - in_touch_at_ >= nodes_answer_within);
+    if (std::ranges::count(unreached_, id, &Run::peer) == 0) unreached_.push_back({id, node.incarnation});
+  }
+}
+
+bool OutageCheck::still_runs(const Run& run) const {
+  if (const LinkInfo* link = peer_.links.find(run.peer)) return link->incarnation == run.incarnation;
+  const NodeEntry* node = peer_.nodes.find(run.peer);
+  return run.peer != peer_.self.id && node && node->up() && node->incarnation == run.incarnation;
+}
+
 // A sweep that comes late follows a suspension of the process.
 void OutageCheck::sweep(Time now) {
-  const bool was_suspended = !has_outage_ && in_touch_at_ != never && !neighbours_.empty() &&
-                             now - in_touch_at_ >= outage_queried_after;
+  const bool is_node = peer_.self.role != NodeRole::program;
+  const bool was_suspended =
+      !has_outage_ && !neighbours_.empty() && now - in_touch_at_ >= outage_queried_after;
   if (is_away(now) || was_suspended) {
-    has_outage_ = in_touch_at_ != never;
-    was_alone_ = was_alone_ || was_suspended || peer_.membership.active().empty();
+    has_outage_ = true;
     has_asked_ = false;
     returned_at_ = never;
+    if (is_node) note_unreached_nodes(now);
   } else if (has_outage_) {
     returned_at_ = std::min(returned_at_, now);
-    const bool asks = was_alone_ && peer_.self.role == NodeRole::program;
-    if (!asks || now >= returned_at_ + outage_judged_after)
+    const Duration wait = is_node               ? nodes_answer_within
+                          : neighbours_.empty() ? Duration{0}
+                                                : outage_judged_after;
+    if (now >= returned_at_ + wait)
       end_outage(now, returned_at_ - in_touch_at_);
     else if (now >= returned_at_ + outage_queried_after && !std::exchange(has_asked_, true))
       ask(now);
   } else {
     in_touch_at_ = now;
-    was_alone_ = false;
     neighbours_.clear();
     for (const ActivePeer& neighbour : peer_.membership.active())
       if (const LinkInfo* link = peer_.links.find(neighbour.link))
@@ -76,14 +98,13 @@ void OutageCheck::ask(Time now) {
 void OutageCheck::on(Time now, const LinkInfo& from, const wire::OutageQuery& message) {
   const std::uint64_t uptime_ms = whole_ms(now - started_at_);
   const bool follows_last_run = std::ranges::count(stored_runs_, Run{peer_.self.id, message.last_run}) > 0;
-  const bool has_witness = std::ranges::any_of(stored_runs_, [&](const Run& run) {
-    const NodeEntry* node = peer_.nodes.find(run.peer);
-    return run.peer != peer_.self.id && node && node->up() && node->incarnation == run.incarnation;
-  });
+  const bool has_witness = std::ranges::any_of(stored_runs_, [&](const Run& run) { return still_runs(run); });
+  const bool has_lost_traces =
+      traces_lost_at_ != never && whole_ms(now - traces_lost_at_) <= message.since_ms;
   const bool is_only_node = follows_last_run && peer_.nodes.present() == 1;
+  const bool has_memory = uptime_ms >= message.since_ms || is_only_node || (follows_last_run && has_witness);
   peer_.fx.send(from.id, Flow::control,
-                wire::OutageAnswer{.is_unbroken = uptime_ms >= message.since_ms || is_only_node ||
-                                                  (follows_last_run && has_witness),
+                wire::OutageAnswer{.is_unbroken = has_memory && !has_lost_traces,
                                    .running_ms = is_only_node ? uptime_ms : message.since_ms});
 }
 
@@ -98,9 +119,15 @@ void OutageCheck::on(Time now, const LinkInfo& /*from*/, const wire::OutageAnswe
 
 // A lease is renewed when a third has passed, and an outage is noticed some seconds after it has begun.
 void OutageCheck::end_outage(Time now, Duration unobserved) {
+  if (may_be_split_ && !unreached_.empty() &&
+      std::ranges::none_of(unreached_, [&](const Run& run) { return still_runs(run); })) {
+    traces_lost_at_ = now;
+    absences_.on_traces_lost(now, in_touch_at_, AbsenceWatch::Traces::all);
+  }
   if (unobserved >= peer_.config.directory.lease_min / 2)
     absences_.on_traces_lost(now, in_touch_at_, AbsenceWatch::Traces::of_implicit_topics);
-  has_outage_ = has_asked_ = false;
+  has_outage_ = has_asked_ = may_be_split_ = false;
+  unreached_.clear();
   in_touch_at_ = now;
   returned_at_ = never;
 }

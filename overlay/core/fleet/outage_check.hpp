@@ -3,8 +3,8 @@
 // touch, and answers that question for its neighbours.
 //
 // The only trace of such a publisher is its entry in the topic's record. The entry ends with the lease of an
-// implicit topic, and with the last process that knows it. A restarted node dials the other nodes, so only a
-// peer that is no node can miss whole runs of the overlay. Such a peer asks a neighbour after its return.
+// implicit topic, and with the last process that knows it. A node sees in its register whether a process
+// beyond its reach has outlasted the outage. Any other peer asks a neighbour after its return.
 #pragma once
 
 #include "overlay/core/delivery/absence_watch.hpp"
@@ -33,6 +33,8 @@ class OutageCheck {
   };
 
   [[nodiscard]] bool is_away(Time now) const;
+  void note_unreached_nodes(Time now);
+  [[nodiscard]] bool still_runs(const Run& run) const;
   void ask(Time now);
   void end_outage(Time now, Duration unobserved);
 
@@ -40,11 +42,15 @@ class OutageCheck {
   AbsenceWatch& absences_;
   std::vector<Run> stored_runs_;  // the nodes that were up when the previous run of this peer ended
   std::vector<Run> neighbours_;   // the last ones before an outage
+  std::vector<Run> unreached_;    // some nodes to which this node had no link during the outage
   Time started_at_{};
-  Time in_touch_at_ = never;  // the last sweep before an outage
+  Time in_touch_at_{};        // the last sweep before an outage
   Time returned_at_ = never;  // never: no outage awaits its verdict.
   Time queried_outage_ = never;
-  bool has_outage_ = false, has_asked_ = false, was_alone_ = false;
+  Time traces_lost_at_ =
+      never;  // the last time at which this node found no process that had outlasted an outage
+  bool has_outage_ = false, has_asked_ = false;
+  bool may_be_split_ = false;  // Not all of the unreached nodes have refused a connection.
 };
 
 }  // namespace boato
