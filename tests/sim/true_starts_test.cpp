@@ -371,5 +371,24 @@ TEST_F(TrueAnswers, APublisherWithASlowClockVouchesForANewEventAfterOneOfUnknown
   EXPECT_THAT(heard.gaps, IsEmpty());
 }
 
+TEST_F(TrueAnswers, ARestartedReplicaTurnsNoEventIntoAGapThatTheOthersCanDate) {
+  ASSERT_TRUE(open(0, "t", on_disk));
+  for (const std::uint32_t restarted : {0U, 1U, 2U}) {
+    const std::uint32_t device = site.add_device(false), source = site.add_device(false);
+    const Heard& heard = subscribe(device, "t");
+    site.pass(seconds{5});
+    site.cut_off({device});
+    publish(open(source, "t"), "new");
+    site.lifecycle().leave(source);
+    site.crash(restarted);
+    site.lifecycle().start(restarted);
+    site.pass(seconds{20});
+    reconnect();
+
+    EXPECT_THAT(heard.events, ElementsAre("new")) << restarted;
+    EXPECT_THAT(heard.gaps, IsEmpty()) << restarted;
+  }
+}
+
 }  // namespace
 }  // namespace boato::sim

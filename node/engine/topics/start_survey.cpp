@@ -100,9 +100,34 @@ bool StartSurvey::advance(Time now, const Key& key, Survey& survey, const TopicR
   const bool has_links =
       std::min(core_.in_touch_since(), survey.began_at) <= now - survey_members_link_within;
   if (record.replicas.empty() ? silent > 0 || !has_links : replicas < record.replicas.quorum()) return false;
+  survey.quorum_at = std::min(survey.quorum_at, now);
+  if (!record.replicas.empty() && narrow_bounds(survey, record) && silent > 0 &&
+      now - survey.quorum_at < survey_members_link_within)
+    return false;
   survey.evidence->is_complete = true;
   ++survey.evidence->revision;
   return true;
+}
+
+// Any quorum has every stored event, so the quorum with the lowest bound decides. A replica that has
+// restarted cannot date its events, and then does not count.
+bool StartSurvey::narrow_bounds(Survey& survey, const TopicRecord& record) {
+  bool has_doubt = false;
+  std::vector<Seq> answers;
+  for (auto& [stream, bounds] : survey.evidence->streams) {
+    if (bounds.least == bounds.most) continue;
+    answers.clear();
+    for (const auto& [peer, witness] : survey.witnesses) {
+      const auto most = witness.most.find(stream);
+      if (witness.has_answered && record.replicas.has(peer))
+        answers.push_back(most == witness.most.end() ? Seq{} : most->second);
+    }
+    std::ranges::sort(answers);
+    if (const std::size_t quorum = record.replicas.quorum(); answers.size() >= quorum)
+      bounds.most = std::max(bounds.least, answers[quorum - 1]);
+    has_doubt = has_doubt || bounds.least < bounds.most;
+  }
+  return has_doubt;
 }
 
 void StartSurvey::ask(Time now, const Key& key, const Survey& survey, const PeerId& peer, Witness& witness) {
@@ -182,6 +207,7 @@ bool StartSurvey::on_answer(Time now, const DirectMessage& message, const Echo& 
     const bool is_first_hand =
         position.stream == own && (position.least == position.most || record->replicas.empty());
     if (!knows_all) position.most = position.least;
+    if (knows_all && is_replica) witness.most[position.stream] = position.most;
     merge_position(evidence, position, is_first_hand);
   }
   if (knows_all && has_number) evidence.number = std::max(evidence.number.value_or(0), number);

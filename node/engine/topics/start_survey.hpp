@@ -46,12 +46,14 @@ class StartSurvey {
     Time ask_at{}, dial_at{};
     std::optional<Time> awaited_since{};  // Only answers to later questions count.
     bool has_answered = false;
+    std::map<StreamTag, Seq> most{};  // by the answer of an intact replica
   };
   struct Survey {
     std::shared_ptr<StartEvidence> evidence;
     std::uint64_t called_us = 0;
     Time began_at{};
     std::map<PeerId, Witness> witnesses{};
+    Time quorum_at = never;
   };
   using Key = std::pair<TopicTag, Time>;
   // The part of a question that its answer repeats.
@@ -65,6 +67,8 @@ class StartSurvey {
                                                  bool dials) const;
   // True: the evidence is complete.
   bool advance(Time now, const Key& key, Survey& survey, const TopicRecord& record);
+  // True: a quorum has answered, and some events are still of unknown age.
+  static bool narrow_bounds(Survey& survey, const TopicRecord& record);
   void ask(Time now, const Key& key, const Survey& survey, const PeerId& peer, Witness& witness);
   void answer(Time now, const DirectMessage& question, const Echo& echo, Duration oldest, Duration newest);
   bool on_answer(Time now, const DirectMessage& message, const Echo& echo, queue::Reader& in);
