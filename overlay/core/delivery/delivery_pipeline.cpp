@@ -171,6 +171,10 @@ void DeliveryPipeline::on_stored_runs(Time now, TopicState& topic, std::span<con
 }
 
 void DeliveryPipeline::apply_announced(Time now, TopicState& topic, const NumberedRun& run) {
+  // The receipts of the earlier own events wait for an announcement that this peer has missed.
+  if (run.stream == topic.multicast.own_tag() && run.first > next(topic.replication->settling.decided()) &&
+      wire::is_total(topic.contract().order) && !topic.replica())
+    topic.look_for_announcements(now, run.number);
   apply_run(topic, run);
   if (topic.contract().hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
 }
