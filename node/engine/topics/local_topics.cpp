@@ -210,6 +210,7 @@ void LocalTopics::on_quorum_change(Time now, const SubscriptionTable::Route& rou
   log_.line(now, LinkId{}, lost ? "topic.minority" : "topic.majority",
             {.level = lost ? "warn" : "info", .topic = *route.name, .reason = notice.text});
   pump_.on_quorum_change(notice);
+  route.lacks_quorum = lost;
   dispatcher_.notify_all(route, lost ? Status::Kind::no_quorum : Status::Kind::quorum_back, notice.text);
 }
 

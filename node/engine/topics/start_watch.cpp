@@ -114,6 +114,8 @@ bool StartWatch::can_repair(TopicTag tag) const {
   const TopicRecord* record = core_.directory().find(tag);
   const Roster* roster = core_.roster(tag);
   if (!record || !roster || !core_.topic_ready(tag)) return false;
+  // The roster can list an unreachable replica for minutes.
+  if (const auto* route = subscriptions_.find_route(tag); route && route->lacks_quorum) return false;
   const auto is_member = [&](const PeerId& replica) { return roster->find(replica) != nullptr; };
   return record->replicas.empty() ||
          std::cmp_greater_equal(std::ranges::count_if(record->replicas.voters(), is_member),

@@ -33,6 +33,7 @@ class SubscriptionTable {
     std::shared_ptr<const std::string> name;  // delivered events share it
     std::vector<Subscriber> subscribers;
     bool interest_changed = false;
+    mutable bool lacks_quorum = false;  // by the last notice of the core
     CombinedFilter interest{};
     mutable std::unique_ptr<SubscriberIndex> index{};  // see SubscriptionTable::index_of
     mutable std::uint64_t bytes_delivered = 0;         // of the events that a subscription has taken
