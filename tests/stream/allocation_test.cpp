@@ -76,7 +76,8 @@ struct Path {
     Fresh fresh;
     streams.account(now, place.index, {batch.first, batch.last()}, fresh);
     if (!fresh.empty()) {
-      static_cast<void>(cache.put(now, {TopicSlot{0}, place.index, Trust::verified, 1}, batch, bytes, fx));
+      static_cast<void>(
+          cache.put(now, {TopicSlot{0}, place.index, Trust::verified, 1, LinkId{1}}, batch, bytes, fx));
       static_cast<void>(queue.on_batch(now, {place.index, &batch, &bytes, 1}, fresh.ranges(), fx));
     }
     fx.drain(host);
