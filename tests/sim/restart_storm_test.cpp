@@ -75,9 +75,9 @@ class RestartStorm : public TrueAnswers, public testing::WithParamInterface<int>
   int published_ = 0;
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, RestartStorm, testing::Range(1, 61));
-// A subscriber waited for a number whose announcement was in its own store, or in a stream that it did not
-// know.
-INSTANTIATE_TEST_SUITE_P(Saved, RestartStorm, testing::Values(320, 1300, 1706, 2270, 2602));
+// The announcement that a subscriber needs is in its own store (74, 83), is there from a voter that it does
+// not know yet (94, 300), or is in an unknown stream (1706).
+INSTANTIATE_TEST_SUITE_P(Saved, RestartStorm, testing::Values(74, 83, 94, 300, 1706));
 
 TEST_P(RestartStorm, LeavesAWorkingTopic) {
   const Contract contract = draw_contract();

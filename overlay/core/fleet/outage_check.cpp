@@ -8,12 +8,13 @@
 namespace boato {
 namespace {
 
-// The host of a node that has ended refuses a connection sooner, and the other nodes have linked again by
-// then.
+// Within this time, the host of an ended node refuses a connection, and a reachable node links again.
 constexpr Duration nodes_answer_within = std::chrono::seconds{2};
 constexpr std::size_t unreached_nodes_max = 64;
 // A restarted neighbour has met the other nodes by then.
 constexpr Duration outage_queried_after = std::chrono::seconds{4};
+// A longer pause between two sweeps means that the process was suspended.
+constexpr Duration outage_sweep_pause_max = std::chrono::seconds{4};
 // Release 0.4.0 does not answer.
 constexpr Duration outage_judged_after = std::chrono::seconds{8};
 
@@ -51,11 +52,10 @@ bool OutageCheck::still_runs(const Run& run) const {
   return run.peer != peer_.self.id && node && node->up() && node->incarnation == run.incarnation;
 }
 
-// A sweep that comes late follows a suspension of the process.
 void OutageCheck::sweep(Time now) {
   const bool is_node = peer_.self.role != NodeRole::program;
   const bool was_suspended =
-      !has_outage_ && !neighbours_.empty() && now - in_touch_at_ >= outage_queried_after;
+      !has_outage_ && !neighbours_.empty() && now - in_touch_at_ >= outage_sweep_pause_max;
   if (is_away(now) || was_suspended) {
     has_outage_ = true;
     has_asked_ = false;
@@ -85,10 +85,12 @@ void OutageCheck::ask(Time now) {
   wire::OutageQuery query{.since_ms = whole_ms(now - in_touch_at_)};
   for (const ActivePeer& neighbour : peer_.membership.active()) {
     const LinkInfo* link = peer_.links.find(neighbour.link);
-    if (!link || (link->flags & wire::flag_guest) != 0 || query.last_run != Incarnation{}) continue;
+    if (!link || (link->flags & wire::flag_guest) != 0) continue;
     asked = link;
     const auto former = std::ranges::find(neighbours_, link->peer, &Run::peer);
-    if (former != neighbours_.end()) query.last_run = former->incarnation;
+    if (former == neighbours_.end()) continue;
+    query.last_run = former->incarnation;
+    break;
   }
   if (!asked) return;
   queried_outage_ = in_touch_at_;

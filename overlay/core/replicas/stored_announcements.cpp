@@ -41,8 +41,12 @@ std::vector<NumberedRun> announced_runs_in(const ReadAnswer& answer, const Topic
     wire::EventCursor events{batch->events};
     for (wire::EventView event; events.next(event) && well_formed_runs(event.payload);) {
       RunReader reader{event.payload};
-      for (NumberedRun run; reader.next(run);)
-        record.had(batch->publisher) ? runs.push_back(run) : early.add(batch->publisher, run);
+      for (NumberedRun run; reader.next(run);) {
+        if (record.had(batch->publisher))
+          runs.push_back(run);
+        else
+          early.add(batch->publisher, run);
+      }
     }
   }
   return runs;
