@@ -75,6 +75,24 @@ INSTANTIATE_TEST_SUITE_P(Clocks, OfflineBoot,
                                           testing::Values(Commands::in_memory, Commands::on_disk),
                                           testing::Values(false), testing::Values(-24, 24)));
 
+// Repair brings the old events after the new one, because the subscriber has started without a member.
+TEST_F(TrueAnswers, ANewEventOpensNoOlderOnesInTheOrderNone) {
+  const auto topic = open(0, "t", Contract{.order = Order::none});
+  subscribe(1, "t");
+  publish(topic, "old", 3);
+  restart_cut_off(2);
+  const Heard& heard = subscribe(2, "t");
+  site.pass(seconds{15});
+  site.cut_off({});
+  for (int i = 0; i < 2000; ++i) {
+    std::ignore = TopicAccess::publish(*topic, bytes("new"), {});
+    site.pass(milliseconds{5});
+  }
+  site.pass(minutes{2});
+
+  EXPECT_THAT(heard.events, testing::AllOf(testing::Not(IsEmpty()), testing::Each("new")));
+}
+
 // The subscriber, whether the topic has a total order, and whether the subscription is a new durable one.
 class OfflineReader : public TrueAnswers,
                       public testing::WithParamInterface<std::tuple<Subscriber, bool, bool>> {};

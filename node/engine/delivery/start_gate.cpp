@@ -122,18 +122,18 @@ bool StartGate::is_behind_held(const StreamKey& stream) const {
   return orders_streams_ ? !held_.empty() : waiting_.contains(stream);
 }
 
-bool StartGate::passes(const StreamKey& stream) {
+bool StartGate::passes(const StreamKey& stream, Seq first) {
   const auto opened = opened_.find(stream);
-  if (opened == opened_.end()) return false;
-  opened->second = true;
+  if (opened == opened_.end() || first < opened->second.first) return false;
+  opened->second.was_active = true;
   return true;
 }
 
 // A pruned stream is judged again if it continues.
 void StartGate::prune_streams() {
   if (opened_.size() + paces_.size() <= gate_streams_pruned_above || !held_.empty()) return;
-  std::erase_if(opened_, [](const auto& stream) { return !stream.second; });
-  for (auto& [stream, is_active] : opened_) is_active = false;
+  std::erase_if(opened_, [](const auto& stream) { return !stream.second.was_active; });
+  for (auto& [stream, opening] : opened_) opening.was_active = false;
   paces_.clear();
   asked_about_.clear();
 }
@@ -154,13 +154,13 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   const auto& delivery = std::get<Delivery>(events.item);
   const StreamKey stream = stream_of_batch(delivery);
   const bool must_wait = is_behind_held(stream);
-  if (!must_wait && passes(stream)) return 0;
+  const std::uint64_t before = wire::first_of(delivery.batch.bytes()).raw() + events.index - 1;
+  if (!must_wait && passes(stream, Seq{before + 1})) return 0;
   const auto bounds = must_wait ? std::nullopt : judge(clock, events, time_us);
   if (!bounds) {
     hold(clock.now(), stream, events);
     return events.count;
   }
-  const std::uint64_t before = wire::first_of(delivery.batch.bytes()).raw() + events.index - 1;
   const auto dropped = static_cast<std::uint32_t>(
       std::min<std::uint64_t>(events.count, std::max(bounds->most.raw(), before) - before));
   if (dropped > 0) {
@@ -173,7 +173,7 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   }
   if (dropped == events.count) return dropped;
   if (next_gap_at_ != never) next_gap_at_ = clock.now();  // The gap precedes the stream's first event.
-  opened_.emplace(stream, true);
+  opened_.insert_or_assign(stream, Opening{Seq{before + dropped + 1}});
   // Whatever follows a new event in a total order is new.
   is_open_ = delivery.number > 0 && wire::is_total(delivery.order);
   if (is_open_) first_number_ = delivery.number + (events.index - delivery.index) + dropped;
@@ -183,10 +183,11 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
 std::optional<GapNotice> StartGate::admit(Time now, const GapNotice& gap, const FeedTopic& from) {
   const StreamKey stream{gap.publisher, gap.incarnation};
   const bool must_wait = is_behind_held(stream);
-  if (!must_wait && (passes(stream) || (!gap.by_number && gap.publisher == PeerId{}))) return gap;
+  if (!must_wait && (passes(stream, gap.first) || (!gap.by_number && gap.publisher == PeerId{}))) return gap;
   std::optional<StartEvidence::Bounds> old = gap.by_number ? std::nullopt : bounds_of(stream);
   if (gap.by_number && evidence_ && evidence_->is_complete)
-    old = {Seq{evidence_->number.value_or(0)}, evidence_->number ? Seq{*evidence_->number} : gap.last};
+    old = {Seq{evidence_->number.value_or(0)},
+           evidence_->is_number_final ? Seq{evidence_->number.value_or(0)} : gap.last};
   if (must_wait || !old) {
     hold(now, stream, {gap, from});
     return std::nullopt;

@@ -2,8 +2,8 @@
 // Keeps events that are older than a subscription away from it, in one topic. Loop thread only.
 //
 // The core starts a stream wherever the first member that it reaches says, and at the first event if it
-// reaches none. The gate judges the first events of each stream. One that is plainly new opens its stream.
-// Any other waits here until there is evidence, and is then dropped or passed.
+// reaches none. The gate judges the first events of each stream. One that is plainly new opens the rest
+// of its stream. Any other waits here until there is evidence, and is then dropped or passed.
 //
 // Invariants: the gate passes the items of a stream in their order, and of all streams if the topic orders
 // them. It drops an event only if the event is proven older than the call, or if it requests a gap.
@@ -89,6 +89,12 @@ class StartGate {
     Duration age;
   };
 
+  // The events from `first` on are new. In the order `none`, earlier ones can still arrive.
+  struct Opening {
+    Seq first;
+    bool was_active = true;  // since the last pruning
+  };
+
   // Null: the events must wait.
   [[nodiscard]] std::optional<StartEvidence::Bounds> judge(const ClockPort& clock, const Held& events,
                                                            std::uint64_t time_us);
@@ -101,7 +107,7 @@ class StartGate {
   void drop_oldest();
   void drop_held();
   void judge_skipped();
-  [[nodiscard]] bool passes(const StreamKey& stream);
+  [[nodiscard]] bool passes(const StreamKey& stream, Seq first);
   void prune_streams();
 
   const Self& self_;
@@ -109,7 +115,7 @@ class StartGate {
   const std::uint64_t called_us_;  // by the wall clock
   TopicId topic_;
   bool is_reliable_ = true, has_replicas_ = false, orders_streams_ = false, is_open_ = false;
-  std::map<StreamKey, bool> opened_;  // True: the stream was active since the last pruning.
+  std::map<StreamKey, Opening> opened_;
   std::set<StreamKey> waiting_, asked_about_;
   std::map<StreamKey, Pace> paces_;
   std::deque<Held> held_;
@@ -128,6 +134,7 @@ class StartGate {
 struct SubscriptionStart {
   Time called_at{};
   std::uint64_t called_us = 0;  // by the wall clock
+  bool knew_topics = false;     // The peer was in touch when the subscription began.
   // A topic with replicas, or one without, may be older than the call although the peer learns of it now.
   bool gates_replicated = true, gates_others = true;
   std::map<TopicTag, StartGate> gates{};

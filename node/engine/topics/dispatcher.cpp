@@ -157,7 +157,9 @@ void Dispatcher::note_start(const Route& route, Feed& feed) {
   if (!gate) return;
   const Time called_at = feed.start->called_at;
   const bool was_in_touch = core_.in_touch_since() <= called_at + joins_within;
-  if (common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within)) return;
+  const bool is_prompt = common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within);
+  // A pattern counts as ready without the topics that its peer does not know yet.
+  if (is_prompt && (feed.start->knew_topics || !feed.wildcard())) return;
   gate->on_late_start(core_.delivery_start(route.tag), feed.order());
   follow_gate(route, feed, *gate);
 }

@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -104,6 +105,12 @@ bool StartSurvey::advance(Time now, const Key& key, Survey& survey, const TopicR
   if (!record.replicas.empty() && narrow_bounds(survey, record) && silent > 0 &&
       now - survey.quorum_at < survey_members_link_within)
     return false;
+  survey.evidence->is_number_final =
+      survey.evidence->number &&
+      std::cmp_greater_equal(
+          std::ranges::count_if(survey.witnesses,
+                                [](const auto& witness) { return witness.second.has_number; }),
+          record.replicas.quorum());
   survey.evidence->is_complete = true;
   ++survey.evidence->revision;
   return true;
@@ -210,7 +217,8 @@ bool StartSurvey::on_answer(Time now, const DirectMessage& message, const Echo& 
     if (knows_all && is_replica) witness.most[position.stream] = position.most;
     merge_position(evidence, position, is_first_hand);
   }
-  if (knows_all && has_number) evidence.number = std::max(evidence.number.value_or(0), number);
+  witness.has_number = knows_all && has_number;
+  if (witness.has_number) evidence.number = std::max(evidence.number.value_or(0), number);
   ++evidence.revision;
   return true;
 }

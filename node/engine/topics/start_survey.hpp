@@ -45,7 +45,7 @@ class StartSurvey {
     Duration margin{0};
     Time ask_at{}, dial_at{};
     std::optional<Time> awaited_since{};  // Only answers to later questions count.
-    bool has_answered = false;
+    bool has_answered = false, has_number = false;
     std::map<StreamTag, Seq> most{};  // by the answer of an intact replica
   };
   struct Survey {

@@ -29,8 +29,8 @@ void each_gate(const SubscriptionTable::Route& route, const F& f) {
 
 void StartWatch::watch(Feed& feed, Time called_at) {
   const auto waited = static_cast<std::uint64_t>((common_.clock->now() - called_at).count());
-  feed.start =
-      std::make_unique<SubscriptionStart>(SubscriptionStart{called_at, common_.clock->wall_us() - waited});
+  feed.start = std::make_unique<SubscriptionStart>(
+      SubscriptionStart{called_at, common_.clock->wall_us() - waited, core_.in_touch_since() != never});
   watched_.insert(&feed);
 }
 
