@@ -290,7 +290,7 @@ bool NodeRun::awaits_other_nodes() const {
   const auto nodes = list_nodes(*peer_, Duration{0});
   return config_.number("replicas.expect") > 0 || is_offline(*peer_) ||
          (nodes && std::ranges::any_of(*nodes, [](const NodeInfo& node) {
-            return node.stores && node.state == NodeInfo::State::down;
+            return node.stores && (node.state == NodeInfo::State::down || node.joining);
           }));
 }
 

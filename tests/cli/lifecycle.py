@@ -88,6 +88,14 @@ class Lifecycle(LabTest):
         self.lab.node("second", "--data-dir", "second", join=address)
         first.ready()
 
+    def test_a_node_that_declares_a_disk_topic_waits_for_its_seed(self):
+        seed = self.lab.address()
+        other = self.lab.node("other", "--data-dir", "other", join=seed)
+        node = self.lab.node("node", "--data-dir", "node", "--set", "topics.t.durability=disk", "--join", seed,
+                             join=other)
+        self.lab.node("seed", "--data-dir", "seed", listen=seed)
+        node.need(lambda: "disk" in node.run("topic", "info", "t").text, "the topic is declared")
+
     def test_a_restarted_node_that_is_no_member_gives_a_guest_no_receipt_of_its_own(self):
         a = self.lab.node("a", disk=True)
         b = self.lab.node("b", join=a, disk=True)
