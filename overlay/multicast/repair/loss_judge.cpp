@@ -279,10 +279,10 @@ Seq LossJudge::denied_by_disks(const Inquiry& inquiry) const {
     const auto answer = inquiry.answers.find(replica);
     denied.push_back(answer == inquiry.answers.end() ? Seq{} : answer->second.denied);
     if (replica != context_.self.id || !context_.kept || !is_intact()) continue;
-    if (!inquiry.subject.is_repair() && !context_.kept->knows(inquiry.subject.stream)) continue;
+    const bool is_about_store = !inquiry.subject.is_repair() && inquiry.subject.kind != Kind::frontiers;
+    if (is_about_store && !context_.kept->knows(inquiry.subject.stream)) continue;
     // Of events in the own store, only those before the first stored one are denied.
-    const KeptStream* kept =
-        inquiry.subject.is_repair() ? nullptr : context_.kept->find(inquiry.subject.stream);
+    const KeptStream* kept = is_about_store ? context_.kept->find(inquiry.subject.stream) : nullptr;
     if (!kept) {
       denied.back() = inquiry.upto;
     } else if (inquiry.first <= kept->floor) {
