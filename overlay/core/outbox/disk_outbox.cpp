@@ -22,6 +22,7 @@ constexpr Duration outbox_resend_after = std::chrono::seconds{3},
                    outbox_ask_every = std::chrono::milliseconds{250};
 
 constexpr Duration outbox_stalled_after = std::chrono::seconds{60};
+constexpr Duration outbox_awaits_all_for = std::chrono::seconds{5};
 
 // In an ordered log, a stream has its numbers before the next one is sent.
 bool is_plain_fifo(const Contract& contract) {
@@ -360,6 +361,13 @@ void DiskOutbox::settle_earlier(Time now, const TopicState& topic, Entry& entry)
       peer_.fx.send(links[peer_.rng.below(links.size())], Flow::control,
                     wire::Decided{topic.tag, true, SingleHaveEntry{tag, {}, {}}.bytes()});
     }
+  }
+  // Without a predecessor, a replica serves the streams in the order in which it has got them.
+  if (unmoved(held.back()) >= stream.last) {
+    entry.awaits_all_until = never;
+  } else if (stored >= stream.last && is_plain_fifo(topic.contract()) && entry.log.next_lacks_predecessor()) {
+    entry.awaits_all_until = std::min(entry.awaits_all_until, now + outbox_awaits_all_for);
+    if (now < entry.awaits_all_until) stored = seq_before(stream.last);
   }
   entry.log.release(stored);
 }

@@ -56,6 +56,7 @@ class DiskOutbox {
     std::map<std::pair<StreamTag, LinkId>, Seq> held{};
     std::map<StreamTag, Seq> decided{};
     Time resend_at{}, ask_at{};
+    Time awaits_all_until = never;  // The next stream waits until then for a replica outside the quorum.
     unsigned resends = 0;
     bool awaits_restore = false;
     // While the peer has a neighbour: when the replicas last confirmed anything, and what that was.

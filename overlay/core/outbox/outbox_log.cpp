@@ -258,6 +258,7 @@ void OutboxLog::on_scanned(Backlog& stream, const ReadAnswer& answer) {
       if (condition.seq.raw() + condition.group.count > stream.last.raw() + 1)
         stream.last = std::min(stream.last, seq_before(condition.seq));
     });
+    if (batch.first == Seq{1}) stream.lacks_predecessor = !wire::predecessor_of(bytes.bytes());
     if (batch.first > stream.indexed && batch.last() <= stream.last) index(stream, batch, bytes.size());
   }
   if (!answer.more)

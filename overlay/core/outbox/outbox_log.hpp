@@ -36,6 +36,7 @@ class OutboxLog {
     PeerId publisher;  // in the store
     std::optional<StreamMove> move{};
     std::deque<Chunk> chunks{};
+    bool lacks_predecessor = false;  // Its first batch in the store names none.
 
     // The replicas know the stream by this incarnation, and its events by numbers that are lower by base().
     [[nodiscard]] Incarnation sent_as() const { return move ? move->incarnation : incarnation; }
@@ -65,6 +66,10 @@ class OutboxLog {
 
   // The last event before this incarnation's stream, unless that stream has begun.
   [[nodiscard]] std::optional<wire::Cause> predecessor() const;
+  // The stream after the oldest one does not name it as its predecessor, because release 0.4.0 has signed it.
+  [[nodiscard]] bool next_lacks_predecessor() const {
+    return streams_.size() > 1 && streams_[1].lacks_predecessor && !streams_[1].move;
+  }
   // The events go to this declaration from now on. True if they went to another one before. `is_fifo`: the
   // moved streams name their predecessors.
   bool set_home(const TopicId& destination, const Digest& genesis, bool is_fifo);
