@@ -237,7 +237,10 @@ class Multicast {
   void on_link_up(Time now, const LinkInfo& link, Effects& fx);
   void on_link_down(Time now, LinkId link);
   void on_dial_failed(Time now, const PeerId& peer, Effects& fx);
-  void on_lag_ended(Time now, LinkId link, Effects& fx) { sync_.on_lag_ended(now, link, fx); }
+  void on_lag_ended(Time now, LinkId link, Effects& fx) {
+    sync_.on_lag_ended(now, link, fx);
+    feeder_.on_lag_ended(link);
+  }
   void on_member_joined(Time now, const PeerId& peer, Effects& fx);
   void on_member_changed(Time now, const PeerId& peer, Effects& fx);
   void on_member_left(Time now, Effects& fx) { retransmitter_.complete_if_alone(now, fx); }

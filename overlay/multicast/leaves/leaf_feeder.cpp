@@ -167,6 +167,10 @@ void LeafFeeder::send(const Leaf& leaf, Bytes streams, Flow flow, Effects& fx) c
                               starts_.mark().number});
 }
 
+void LeafFeeder::on_lag_ended(LinkId link) {
+  for (auto& [place, leaf] : leaves_) leaf.has_missed = leaf.has_missed || leaf.link == link;
+}
+
 void LeafFeeder::sweep(Time now, Effects& fx) {
   if (leaves_.empty()) return;
   // A leaf may have started above a hole of its parent, so no hole delays it for long.
@@ -177,7 +181,6 @@ void LeafFeeder::sweep(Time now, Effects& fx) {
   });
   for (auto& [place, leaf] : leaves_) {
     const LinkInfo* link = context_.links.find(leaf.link);
-    leaf.has_missed = leaf.has_missed || !link || link->lagging;
     if (!leaf.has_missed || !link || !ledger_.may_send(*link, context_.tag)) continue;
     leaf.has_missed = false;
     leaf.epoch = ++epoch_;

@@ -41,6 +41,8 @@ class LeafFeeder {
   void on_batch(Time now, StreamIndex stream, Effects& fx) {
     if (!leaves_.empty()) advance(now, stream, false, fx);
   }
+  // A lagging link has refused frames, so its leaf is told the head of each stream.
+  void on_lag_ended(LinkId link);
   // Call it every second.
   void sweep(Time now, Effects& fx);
 
