@@ -254,13 +254,16 @@ target_sources(boato PRIVATE
   core/core_parts.cpp
   core/delivery/absence_watch.cpp
   core/delivery/delivery_pipeline.cpp
+  core/delivery/former_positions.cpp
   core/delivery/history_readers.cpp
+  core/delivery/member_traces.cpp
   core/delivery/number_server.cpp
   core/delivery/past_positions.cpp
   core/delivery/voter_queries.cpp
   core/directory/directory_follower.cpp
   core/directory/lease_keeper.cpp
   core/directory/name_lookup.cpp
+  core/directory/named_members.cpp
   core/directory/topic_mover.cpp
   core/dispatch/frame_router.cpp
   core/dispatch/history_router.cpp

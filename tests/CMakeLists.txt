@@ -171,6 +171,7 @@ if(BOATO_BUILD_TESTS)
     sim/measures_test.cpp
     sim/reachability_test.cpp
     sim/scenario_test.cpp
+    sim/name_storm_test.cpp
     sim/restart_storm_test.cpp
     sim/true_absences_test.cpp
     sim/true_answers_test.cpp

@@ -67,11 +67,11 @@ class CoreParts {
   NameLookup names{peer};
   LeaseKeeper leases{peer, topics, manager};
   IdleStreams idle_streams{peer, topics, rosters, manager};
-  Uplink uplink{peer, topics, rosters, manager};
+  Uplink uplink{peer, topics, rosters, manager, absences};
   RecordFeed record_feed{peer, names};
   Sponsor sponsor{peer, topics, rosters, manager, record_feed};
   DiskOutbox outbox{peer, topics, storage, delivery, manager, publisher};
-  LinkManager links{peer, relays, topics, rosters};
+  LinkManager links{peer, relays, topics, rosters, absences};
   DirectMessages direct{peer, topics};
   LocalReplicas local_replicas{peer, topics, storage};
   AccessGossip access{peer};

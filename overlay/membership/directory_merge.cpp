@@ -127,8 +127,11 @@ Directory::Merge Directory::merge_contact(TopicRecord& record, const wire::State
   std::erase_if(record.contacts, same_peer);
   std::erase_if(record.farewells, same_peer);
   const auto place = std::ranges::find_if_not(list, newer);
-  list.insert(place, {statement.issuer, statement.incarnation, statement.version, entry.addresses,
-                      copy(statement.whole)});
+  wire::SucceedingRosterEntry succeeding;
+  list.insert(
+      place,
+      {statement.issuer, statement.incarnation, statement.version, entry.addresses, copy(statement.whole),
+       wire::decode_record(statement.body, succeeding) ? succeeding.former_run : Incarnation{}});
   if (list.size() > contacts_max) list.pop_back();
   shrink_if_removed(record);
   if (record.stores_contact(statement.issuer)) note_declaration(record.tag);

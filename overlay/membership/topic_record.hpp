@@ -28,6 +28,7 @@ struct TopicContact {
   std::uint64_t version = 0;
   wire::AddressList addresses;
   std::vector<std::byte> statement;  // type roster_entry
+  Incarnation former_run{};          // of the same peer, whose entry this one has replaced
 };
 
 // Release 0.2.0 follows so many changes of a topic's replicas.

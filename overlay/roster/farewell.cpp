@@ -18,13 +18,17 @@ constexpr Duration pause = std::chrono::milliseconds{100};
 
 Bytes sign_entry(const Self& self, const wire::RosterEntry& entry, std::uint64_t version,
                  std::span<std::byte> room, const wire::Resumption& resumption,
-                 const wire::RelayHints& relays) {
+                 const wire::RelayHints& relays, Incarnation former_run) {
   std::array<std::byte, wire::statement_body_bytes_max> body;
   wire::ResumedRosterEntry resumed{entry, resumption};
   if (resumption.after > 0) resumed.entry.flags |= wire::flag_resumed;
-  const auto size = !relays.empty() ? wire::encode_record(wire::RelayedRosterEntry{resumed, relays}, body)
-                    : resumption.after > 0 ? wire::encode_record(resumed, body)
-                                           : wire::encode_record(entry, body);
+  const wire::SucceedingRosterEntry whole{{resumed, relays}, former_run};
+  const auto encode_shortest = [&] {
+    if (former_run != Incarnation{}) return wire::encode_record(whole, body);
+    if (!relays.empty()) return wire::encode_record(whole.relayed, body);
+    return resumption.after > 0 ? wire::encode_record(resumed, body) : wire::encode_record(entry, body);
+  };
+  const auto size = encode_shortest();
   BOATO_CHECK(size.has_value());
   return wire::sign_statement(
       *self.crypto, self.network, self.id, *self.secret,

@@ -17,7 +17,7 @@ namespace boato {
 // Returns the statement, in `room` (at least wire::statement_bytes_max). Entry within the limits (checked).
 [[nodiscard]] Bytes sign_entry(const Self& self, const wire::RosterEntry& entry, std::uint64_t version,
                                std::span<std::byte> room, const wire::Resumption& resumption = {},
-                               const wire::RelayHints& relays = {});
+                               const wire::RelayHints& relays = {}, Incarnation former_run = {});
 
 class Farewell {
  public:

@@ -21,6 +21,7 @@ void LocalMember::set(Time now, const OwnEntry& own) {
   parent_ = own.parent;
   polls_ = own.polls;
   resumption_ = own.resumption;
+  if (own.former_run != Incarnation{}) former_run_ = own.former_run;
   version_ = std::max(version_, own.after_version);
   sign(now, own.interest, own.attributes, 0);
 }
@@ -72,8 +73,8 @@ void LocalMember::sign(Time now, std::string_view interest, Bytes attributes, st
   flags |= ctx_.status.has_sponsor() ? self.flags : self.flags & ~std::uint32_t{wire::flag_leaf};
   const wire::RosterEntry entry{ctx_.topic, self.addresses, flags, interest, attributes};
   std::array<std::byte, wire::statement_bytes_max> buffer;
-  Interned own = ctx_.records.take_own(
-      now, sign_entry(self, entry, version_, buffer, resumption_, home_relays(self, ctx_.links)));
+  Interned own = ctx_.records.take_own(now, sign_entry(self, entry, version_, buffer, resumption_,
+                                                       home_relays(self, ctx_.links), former_run_));
   BOATO_CHECK(own.verdict == Verdict::good);
   record_ = std::move(own.record);  // This may free the memory behind `interest` and `attributes`.
   if ((flags & wire::flag_leaving) == 0) roster_.merge(now, record_);

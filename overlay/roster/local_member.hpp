@@ -22,6 +22,7 @@ struct OwnEntry {
   std::uint64_t after_version = 0;  // The entry gets a higher version than this.
   bool parent = false;              // It receives all events for its leaves.
   bool polls = false;               // It polls for sequence numbers.
+  Incarnation former_run{};         // of this peer, if the topic's record names one
 };
 
 class LocalMember {
@@ -59,6 +60,7 @@ class LocalMember {
   RosterDisseminator& disseminator_;
   RecordRef record_;  // The record also holds the interest and the attributes.
   wire::Resumption resumption_;
+  Incarnation former_run_;
   bool replica_ = false, parent_ = false, polls_ = false;
   std::uint64_t version_ = 0;
   unsigned rises_ = 0;  // above entries of other incarnations

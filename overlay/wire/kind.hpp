@@ -140,6 +140,8 @@ enum class Kind : std::uint8_t {
   leaf_join = 178,
   leaf_roster = 179,
   leaf_frontiers = 180,
+  leaf_former_members = 181,
+  leaf_absence = 182,
   // history: the index by number
   index_read = 200,
   index_page = 201,

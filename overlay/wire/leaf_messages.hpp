@@ -62,6 +62,29 @@ struct LeafRoster {
       Fields<&LeafRoster::topic, &LeafRoster::answer, &LeafRoster::has_leaves, &LeafRoster::failed>{};
 };
 
+// It precedes the roster in a topic without replicas, and lists the processes that only the topic's record
+// still names. Leaf: report a gap if one of them may have published while the leaf was not served.
+struct LeafFormerMembers {
+  static constexpr Kind kind = Kind::leaf_former_members;
+  struct Process {
+    PeerId id;
+    Incarnation incarnation;
+    static constexpr auto fields = Fields<&Process::id, &Process::incarnation>{};
+  };
+  TopicTag topic;
+  List<Process, 32> processes{};
+  static constexpr auto fields = Fields<&LeafFormerMembers::topic, &LeafFormerMembers::processes>{};
+};
+
+// The parent may have missed events of a topic without replicas in the last `since_ms`, because it has lost
+// touch with members that have ended since. Leaf: report a gap.
+struct LeafAbsence {
+  static constexpr Kind kind = Kind::leaf_absence;
+  TopicTag topic;
+  std::uint32_t since_ms = 0;
+  static constexpr auto fields = Fields<&LeafAbsence::topic, &LeafAbsence::since_ms>{};
+};
+
 // `streams` has the format of HAVE. An entry's frontier says that those events exist. Its run says that those
 // events are not for the leaf, if it still has the filter with this tag. An order channel adds its mark.
 struct LeafFrontiers {

@@ -109,6 +109,8 @@ struct OutageQuery {
   static constexpr auto fields = Fields<&OutageQuery::since_ms, &OutageQuery::last_run>{};
 };
 
+// A node that has lost the traces of an outage also sends it unasked, to neighbours that are no nodes.
+// `running_ms` is then the time since the outage began.
 struct OutageAnswer {
   static constexpr Kind kind = Kind::outage_answer;
   bool is_unbroken = false;      // The overlay has not lost its memory of any part of that time.

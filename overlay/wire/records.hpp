@@ -105,6 +105,15 @@ struct RelayedRosterEntry {
   static constexpr auto fields = Fields<&RelayedRosterEntry::resumed, &RelayedRosterEntry::relays>{};
 };
 
+// The roster entry of a process that has found an earlier run of its peer in the topic's record. The entry
+// replaces that one, which may be the only trace of a publisher. Release 0.4.0 skips the appended field.
+struct SucceedingRosterEntry {
+  RelayedRosterEntry relayed;
+  Incarnation former_run;
+  static constexpr auto fields =
+      Fields<&SucceedingRosterEntry::relayed, &SucceedingRosterEntry::former_run>{};
+};
+
 // A peer as others speak of it: a hint that may cause a dial, never more.
 struct PeerSample {
   PeerId id;

@@ -25,6 +25,7 @@ class EngineSite {
   }
 
   [[nodiscard]] PeerCommon& peer(std::uint32_t node) { return api_of(world_.peer(node)); }
+  [[nodiscard]] Time now() const { return world_.now(); }
   void crash(std::uint32_t node) { world_.lifecycle().crash(node, false); }
   [[nodiscard]] Lifecycle& lifecycle() { return world_.lifecycle(); }
   [[nodiscard]] Disks& disks() { return world_.disks(); }

@@ -177,6 +177,39 @@ TEST_P(ReturningSubscriber, GetsNoGapIfANodeHasAlwaysRun) {
   EXPECT_THAT(pattern->gaps, IsEmpty());
 }
 
+// A link refuses events while an earlier one has waited in it for two seconds.
+TEST_F(TrueAnswers, ALeafGetsTheLastEventAfterItsLinkHasStalled) {
+  const std::uint32_t leaf = site.add_device(true);
+  const Heard& heard = subscribe(leaf, "t");
+  const auto topic = open((site.parent_of(leaf) + 1) % 3, "t");
+  subscribe(site.parent_of(leaf), "t");
+  site.pass(seconds{5});
+  site.cut_off({leaf});
+  publish(topic, "first");
+  site.pass(milliseconds{2300});
+  publish(topic, "last");
+  reconnect();
+
+  EXPECT_THAT(heard.events, ElementsAre("first", "last"));
+}
+
+TEST_F(TrueAnswers, APatternGetsNoEventAgainWhenADeclarationRevivesARemovedTopic) {
+  const Heard& heard = subscribe(0, "+");
+  subscribe(2, "t");
+  const auto topic = open(2, "t");
+  site.pass(seconds{5});
+  publish(topic, "event");
+  site.cut_off({2});
+  site.pass(seconds{15});
+  ASSERT_TRUE(open(2, "t", Contract{.order = Order::none}));
+  ASSERT_TRUE(site.await(0, remove_name_call(site.peer(0), "t")));
+  reconnect();
+  publish(open(2, "t"), "later");
+  site.pass(seconds{5});
+
+  EXPECT_THAT(heard.events, ElementsAre("event", "later"));
+}
+
 class SubscriberOfTheOnlyNode : public ReturningSubscriber {
  protected:
   SubscriberOfTheOnlyNode() : ReturningSubscriber{1} { site.lifecycle().seeds().fix(0, {}); }

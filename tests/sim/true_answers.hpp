@@ -21,6 +21,8 @@ class TrueAnswers : public testing::Test {
     std::vector<std::string> events, gaps, waits;
     std::optional<std::size_t> history;  // the number of events before the status `live`
     std::vector<std::uint64_t> numbers;  // since the last status `topic_refused`
+    bool is_subscribed = false, is_ready = false;
+    std::map<std::string, Time> last_gap_at;  // by topic or pattern
     Subscription subscription;
   };
   static constexpr Duration within = seconds{20};
@@ -56,6 +58,7 @@ class TrueAnswers : public testing::Test {
     start_call<Subscription>(site.peer(peer),
                              subscribe_name_call(site.peer(peer), pattern, {}, recorder(heard)),
                              [&heard](Result<Subscription> made) {
+                               heard.is_subscribed = made.has_value();
                                if (made) heard.subscription = std::move(*made);
                              });
     return heard;
@@ -76,14 +79,18 @@ class TrueAnswers : public testing::Test {
   }
 
  private:
-  static std::function<void(const Item&)> recorder(Heard& heard) {
-    return [&heard](const Item& item) {
+  std::function<void(const Item&)> recorder(Heard& heard) {
+    return [this, &heard](const Item& item) {
       if (const auto* event = std::get_if<Event>(&item)) {
         heard.events.emplace_back(event->text());
         heard.numbers.push_back(event->number());
       }
-      if (const auto* gap = std::get_if<Gap>(&item)) heard.gaps.push_back(gap->cause);
+      if (const auto* gap = std::get_if<Gap>(&item)) {
+        heard.gaps.push_back(gap->cause);
+        heard.last_gap_at[gap->topic] = site.now();
+      }
       const auto* status = std::get_if<Status>(&item);
+      if (status && status->kind == Status::Kind::ready) heard.is_ready = true;
       if (status && status->kind == Status::Kind::lagging) heard.waits.push_back(status->detail);
       if (status && status->kind == Status::Kind::topic_refused) heard.numbers.clear();
       if (status && status->kind == Status::Kind::live) heard.history = heard.events.size();

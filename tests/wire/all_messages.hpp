@@ -29,7 +29,8 @@ using AllMessages =
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
                NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns, LeafHello, LeafWatch,
-               IndexRead, IndexPage, LeafJoin, LeafRoster, LeafFrontiers, Ended, OutageQuery, OutageAnswer>;
+               IndexRead, IndexPage, LeafJoin, LeafRoster, LeafFrontiers, LeafFormerMembers, LeafAbsence,
+               Ended, OutageQuery, OutageAnswer>;
 
 // f.operator()<M>() for each.
 template <class F>

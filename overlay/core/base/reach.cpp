@@ -66,6 +66,7 @@ void Reach::count_nodes() {
   const std::vector<const NodeEntry*> counted = counted_nodes();
   const auto up = std::ranges::count_if(counted, &NodeEntry::up);
   may_be_minority_ = !met_a_node_ && !peer_.self.is_leaf() && 2 * up < std::ssize(defining_nodes(nodes));
+  lacks_most_ = !counted.empty() && 2 * up <= std::ssize(counted);
   in_younger_half_ = is_younger_half(counted, &NodeEntry::up);
   if (std::exchange(in_minority_, 2 * up < std::ssize(counted)) && !in_minority_) has_silent_nodes_ = false;
 }
@@ -100,6 +101,23 @@ bool Reach::all_neighbours_say(std::uint32_t role) const {
     return link && (link->peer_reach & role) != 0;
   };
   return !peer_.membership.active().empty() && std::ranges::all_of(peer_.membership.active(), says);
+}
+
+void Reach::await_neighbour(Time now, Time since) {
+  neighbour_awaited_since_ = since;
+  extend_isolation(now);
+}
+
+void Reach::extend_isolation(Time now) {
+  if (neighbour_awaited_since_ == never) return;
+  const auto is_heard = [&](const ActivePeer& neighbour) {
+    const LinkInfo* link = peer_.links.find(neighbour.link);
+    return link && link->last_heard >= neighbour_awaited_since_;
+  };
+  if (peer_.membership.active().empty() || std::ranges::any_of(peer_.membership.active(), is_heard))
+    neighbour_awaited_since_ = never;
+  else
+    isolated_until_ = std::max(isolated_until_, now + peer_.config.membership.ping_quiet);
 }
 
 bool Reach::is_out_of_touch(Time now) const {
@@ -143,6 +161,7 @@ void Reach::update(Time now) {
   isolated_until_ = peer_.membership.joined() && !lacks_majority() && !all_neighbours_say(wire::role_isolated)
                         ? std::max(neighbours_expected_until_, guests_expected_until_)
                         : never;
+  extend_isolation(now);
   if (is_out_of_touch(now))
     in_touch_since_ = never;
   else if (in_touch_since_ == never && met_a_peer_ && bootstrapped())

@@ -52,6 +52,8 @@ class Reach {
   [[nodiscard]] const Time& isolated_until() const { return isolated_until_; }
   // The peer is in the younger half of an even split. The other half cannot know that it has missed anything.
   [[nodiscard]] bool is_split_evenly() const { return in_younger_half_ && has_silent_nodes_; }
+  // The peer is in either half of an even split, or in a minority. The other side can then give receipts.
+  [[nodiscard]] bool is_outside_majority() const { return lacks_most_ && has_silent_nodes_; }
   // The peer has no neighbour, and the last one has fallen silent. The reference follows later changes.
   [[nodiscard]] const bool& cut_off() const { return cut_off_; }
   // When a link to a node last ended by silence.
@@ -69,6 +71,9 @@ class Reach {
   void expect_neighbours(Time now);
   // A restarted node cannot dial its former guests. It counts as isolated until they have had time to return.
   void expect_guests(Time now);
+  // No contact of a topic has answered since then. The peer counts as isolated until it has heard a
+  // neighbour, because its links may be dead without its knowledge.
+  void await_neighbour(Time now, Time since);
   void note_link_up(const LinkInfo& link);
   void note_link_down(Time now, const LinkInfo& link, CloseReason why);
   // The process has not run for a while, so it has not been in touch during that time.
@@ -88,6 +93,7 @@ class Reach {
   [[nodiscard]] bool lacks_majority() const;
   [[nodiscard]] bool expects_nodes(Time now) const;
   [[nodiscard]] bool all_neighbours_say(std::uint32_t role) const;
+  void extend_isolation(Time now);
   void tell_links(Time now);
 
   const Peer peer_;
@@ -96,12 +102,13 @@ class Reach {
   std::uint32_t told_guests_ = 0, told_nodes_ = 0;  // wire::LinkRoles
   bool in_minority_ = false, has_silent_nodes_ = false;
   bool in_younger_half_ = false;  // It reaches half of the storage nodes, but not the oldest.
+  bool lacks_most_ = false;       // It reaches at most half of the storage nodes.
   bool may_be_minority_ = false;  // It is one if the stopped nodes have started again.
   bool is_unfounded_ = false;     // No storage node in the register is admitted yet.
   bool met_a_peer_ = false, met_a_node_ = false;
   bool last_link_was_silent_ = false, cut_off_ = false;
   Time neighbours_expected_until_{}, guests_expected_until_{}, isolated_until_{};
-  Time last_silence_ = never, in_touch_since_ = never;
+  Time last_silence_ = never, in_touch_since_ = never, neighbour_awaited_since_ = never;
 };
 
 }  // namespace boato

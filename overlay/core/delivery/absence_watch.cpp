@@ -5,6 +5,8 @@
 #include "overlay/effects/unknown_loss.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/past/reading.hpp"
+#include "overlay/roster/roster_machine.hpp"
+#include "overlay/wire/leaf_messages.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
@@ -24,17 +26,17 @@ constexpr Duration absence_remembered_for = std::chrono::hours{24};
 constexpr Duration catching_up_for = std::chrono::minutes{10};
 constexpr std::size_t lost_members_max = 256;
 
-// In a total order, the sequence numbers show every loss.
+// In a total order, the sequence numbers show every loss. A leaf does not see which links of its parent fall
+// silent, so the parent watches for it.
 bool needs_absence_watch(const TopicState& topic) {
-  return !topic.is_channel() && topic.role.joined() && topic.uses.delivers() &&
+  return !topic.is_channel() && topic.role.joined() &&
+         (topic.uses.delivers() || (topic.leaves && !topic.replication)) &&
          topic.contract().reliability != Reliability::unreliable && !wire::is_total(topic.contract().order);
 }
 
-template <class F>
-void each_named_member(const TopicRecord* record, const F& f) {
-  if (!record) return;
-  for (const auto* list : {&record->contacts, &record->farewells})
-    for (const TopicContact& contact : *list) f(StreamKey{contact.peer, contact.incarnation});
+// The roster is outdated until a member or the parent has admitted this peer.
+bool awaits_admission(const TopicState& topic) {
+  return !topic.roster().ready() || (topic.roster().has_sponsor() && !topic.multicast.caster().entry());
 }
 
 // A large roster may never be without a suspect.
@@ -68,6 +70,28 @@ void AbsenceWatch::on_matched(Time now, const TopicState& topic, Time since) {
   if (!topic.replication) absences_[topic.tag] = {since, now + absence_settles_after, Cause::late};
 }
 
+// A guest that is cut off gets no receipts. A member that cannot be dialled may be reached in other ways.
+void AbsenceWatch::on_silent(Time now, const PeerId& peer, Silence silence) {
+  for (const auto& topic : topics_.all()) {
+    if (topic->replication || !needs_absence_watch(*topic)) continue;
+    const PossibleHolders& holders = topic->multicast.judge().holders();
+    const MemberRecord* entry = holders.entry_of(peer);
+    if (entry && (entry->flags & wire::flag_guest) == 0 && !holders.has_ended(peer) &&
+        (silence == Silence::of_link || !topic->members().find(peer)) &&
+        !judged_.contains({topic->tag, {peer, entry->incarnation}}))
+      note_lost(absence_in(*topic, now - silence_noticed_within), *entry, false);
+  }
+}
+
+// The leaf may have noticed the same outage, and then reports one gap for both.
+void AbsenceWatch::on_parent_absent(Time now, const TopicState& topic, Time since) {
+  if (!needs_absence_watch(topic)) return;
+  Absence& absence = absence_in(topic, since);
+  absence.since = std::min(absence.since, since);
+  absence.judge_at = std::min(absence.judge_at, now + absence_settles_after);
+  absence.is_told_by_parent = true;
+}
+
 void AbsenceWatch::on_traces_lost(Time now, Time since, Traces traces) {
   if (patterns_told_at_ == never || patterns_told_at_ < since) tell_patterns(now, since);
   for (const auto& topic : topics_.all()) {
@@ -84,17 +108,19 @@ void AbsenceWatch::on_traces_lost(Time now, Time since, Traces traces) {
 AbsenceWatch::Absence& AbsenceWatch::absence_in(const TopicState& topic, Time since) {
   const auto [at, added] = absences_.try_emplace(topic.tag, Absence{since});
   if (added)
-    each_named_member(peer_.directory.find(topic.tag),
-                      [&absence = at->second](const StreamKey& process) { absence.known.insert(process); });
+    for (const StreamKey& process : traces_.named_in(topic)) at->second.known.insert(process);
   return at->second;
 }
 
-void AbsenceWatch::note_lost(Absence& absence, const MemberRecord& member) const {
+void AbsenceWatch::note_lost(Absence& absence, const MemberRecord& member, bool may_witness) const {
   const StreamKey process{member.id, member.incarnation};
-  if (member.id != peer_.self.id && absence.lost.size() < lost_members_max &&
-      std::ranges::count(absence.lost, process, &Lost::process) == 0)
-    absence.lost.push_back(
-        {process, member.interest == Interest::everything && (member.flags & wire::flag_leaf) == 0});
+  const bool takes_all =
+      may_witness && member.interest == Interest::everything && (member.flags & wire::flag_leaf) == 0;
+  if (const auto known = std::ranges::find(absence.lost, process, &Lost::process);
+      known != absence.lost.end())
+    known->takes_all = known->takes_all || takes_all;
+  else if (member.id != peer_.self.id && absence.lost.size() < lost_members_max)
+    absence.lost.push_back({process, takes_all});
 }
 
 // A member that died while no link was silent has crashed. It may be alive only behind a partition.
@@ -102,8 +128,9 @@ void AbsenceWatch::note_silent_members(Time since) {
   for (const auto& topic : topics_.all()) {
     if (!needs_absence_watch(*topic)) continue;
     for (const Gone& gone : topic->members().gone())
-      if (gone.since >= since && (gone.last->flags & wire::flag_leaving) == 0)
-        note_lost(absence_in(*topic, since), *gone.last);
+      if (gone.since >= since && (gone.last->flags & wire::flag_leaving) == 0 &&
+          !judged_.contains({topic->tag, {gone.last->id, gone.last->incarnation}}))
+        note_lost(absence_in(*topic, since), *gone.last, true);
   }
 }
 
@@ -114,7 +141,7 @@ void AbsenceWatch::begin_own_absence(Time since) {
     Absence& absence = absence_in(*topic, since);
     if (std::exchange(absence.cause, Cause::own) == Cause::silence) absence.since = since;
     absence.judge_at = never;
-    for (const RingMember& member : topic->members().all()) note_lost(absence, *member.record);
+    for (const RingMember& member : topic->members().all()) note_lost(absence, *member.record, true);
   }
 }
 
@@ -133,17 +160,22 @@ void AbsenceWatch::end_own_absence(Time now) {
     if (absence.cause == Cause::own) absence.judge_at = now + absence_settles_after;
 }
 
-AbsenceWatch::Fate AbsenceWatch::fate_of(const TopicState& topic, const Absence& absence, const Lost& lost) {
+AbsenceWatch::Fate AbsenceWatch::fate_of(const TopicState& topic, const Absence& absence,
+                                         const Lost& lost) const {
   const Roster& roster = topic.members();
   if (has_process(roster, lost.process)) return Fate::returned;
   if (absence.cause == Cause::own || roster.find(lost.process.publisher)) return Fate::ended;
-  const bool said_farewell = std::ranges::any_of(roster.gone(), [&](const Gone& gone) {
-    return gone.last->id == lost.process.publisher && (gone.last->flags & wire::flag_leaving) != 0;
-  });
-  return said_farewell ? Fate::ended : Fate::unknown;
+  // A later run of the peer need not join the topic again.
+  const auto& [peer, incarnation] = lost.process;
+  const LinkInfo* link = peer_.links.find(peer);
+  const NodeEntry* node = peer_.nodes.find(peer);
+  const bool has_restarted =
+      link ? link->incarnation != incarnation : node && node->incarnation > incarnation;
+  return has_restarted || topic.multicast.judge().holders().has_ended(peer) ? Fate::ended : Fate::unknown;
 }
 
-bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fate fate, bool must_take_all) {
+bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fate fate,
+                            bool must_take_all) const {
   return std::ranges::any_of(absence.lost, [&](const Lost& lost) {
     return (lost.takes_all || !must_take_all) && fate_of(topic, absence, lost) == fate;
   });
@@ -173,12 +205,10 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
                     (absence.cause == Cause::alone || gone.last->subscribes());
            });
   };
-  bool found = false;
-  each_named_member(peer_.directory.find(topic.tag), [&](const StreamKey& process) {
-    found = found || (!absence.known.contains(process) && !has_process(topic.members(), process) &&
-                      process.publisher != peer_.self.id && (was_away || !was_met(process)));
+  return std::ranges::any_of(traces_.named_in(topic), [&](const StreamKey& process) {
+    return !absence.known.contains(process) && !has_process(topic.members(), process) &&
+           process.publisher != peer_.self.id && (was_away || !was_met(process));
   });
-  return found;
 }
 
 // A witness has had every event for all members. It has not had all filtered and targeted ones.
@@ -202,22 +232,28 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
     absence.judge_at = now + absence_settles_after;
     note_return(now, absence.since);
   }
-  if (absence.cause == Cause::alone && !topic.knows_quorum()) absence.judge_at = now + absence_settles_after;
+  if ((absence.cause == Cause::alone && !topic.knows_quorum()) ||
+      (absence.judge_at != never && !topic.replication && awaits_admission(topic)))
+    absence.judge_at = now + absence_settles_after;
   // The verdict needs the present record of the topic.
   if (now < absence.judge_at || !peer_.bootstrapped())
     return absence.cause != Cause::own && now - absence.since >= absence_remembered_for;
 
   // A suspected member may have ended during the absence, so its entry proves nothing yet.
   if (absence.cause == Cause::own && has_suspect_in_small_roster(topic.members())) return false;
-  if (may_have_missed(topic, absence)) {
-    report(topic.tag, absence.since);
-    unproven_.erase(topic.tag);
-  } else if (!topic.replication && !peer_.self.is_leaf() && !has_lost(topic, absence, Fate::returned, true)) {
-    unproven_.try_emplace(topic.tag, Unproven{absence.since, absence.known});
+  if (std::exchange(absence.is_told_by_parent, false) || may_have_missed(topic, absence)) {
+    if (topic.uses.delivers()) report(topic.tag, absence.since);
+    tell_leaves(now, topic, absence.since);
+    traces_.restart(now, topic);
+  } else if (has_lost(topic, absence, Fate::returned, true)) {
+    traces_.restart(now, topic);
   }
   if (absence.cause != Cause::own) absence.cause = Cause::silence;
-  std::erase_if(absence.lost,
-                [&](const Lost& lost) { return fate_of(topic, absence, lost) != Fate::unknown; });
+  std::erase_if(absence.lost, [&](const Lost& lost) {
+    const Fate fate = fate_of(topic, absence, lost);
+    if (fate == Fate::ended) judged_.emplace(topic.tag, lost.process);
+    return fate != Fate::unknown;
+  });
   absence.judge_at = never;
   absence.may_lack_traces = false;
   return absence.lost.empty();
@@ -249,45 +285,28 @@ void AbsenceWatch::sweep(Time now) {
     const bool settled = !topic || !needs_absence_watch(*topic) || judge(now, *topic, at->second);
     at = settled ? absences_.erase(at) : std::next(at);
   }
-  if (now >= review_at_) review_unproven(now);
+  if (now >= review_at_) review_traces(now);
   if (returned_at_ != never && now - returned_at_ < catching_up_for) watch_crowded_topics(now);
 }
 
-void AbsenceWatch::review_unproven(Time now) {
+void AbsenceWatch::review_traces(Time now) {
   review_at_ = now + absence_settles_after;
-  for (auto at = unproven_.begin(); at != unproven_.end();) {
-    const TopicState* topic = topics_.find(at->first);
-    const bool is_over = !topic || !needs_absence_watch(*topic) || review(*topic, at->second);
-    at = is_over ? unproven_.erase(at) : std::next(at);
-  }
-}
-
-// The roster and repair get one interval to bring news of a process whose farewell is in the topic's record.
-bool AbsenceWatch::review(const TopicState& topic, Unproven& absence) {
-  const TopicRecord* record = peer_.directory.find(topic.tag);
-  if (!record) return false;
-  const std::optional<StreamKey> suspect = std::exchange(absence.suspect, std::nullopt);
-  std::set<StreamKey> known;
-  each_named_member(record, [&](const StreamKey& process) {
-    if (absence.known.contains(process)) known.insert(process);
+  std::erase_if(judged_, [&](const auto& member) {
+    const TopicState* topic = topics_.find(member.first);
+    return !topic || !topic->members().find_gone(member.second.publisher);
   });
-  for (const TopicContact& farewell : record->farewells) {
-    const StreamKey process{farewell.peer, farewell.incarnation};
-    if (known.contains(process)) continue;
-    const MemberRecord* entry = topic.multicast.judge().holders().entry_of(farewell.peer);
-    const StreamTag stream = peer_.stream_tag(topic.id, process);
-    if ((entry && entry->incarnation >= farewell.incarnation) || topic.streams.find(stream) ||
-        topic.streams.retired().find(stream)) {
-      known.insert(process);
-    } else if (process == suspect) {
-      report(topic.tag, absence.since);
-      return true;
-    } else if (!absence.suspect) {
-      absence.suspect = process;
-    }
+  traces_.forget_if([&](TopicTag tag) { return topics_.find(tag) == nullptr; });
+  for (const auto& topic : topics_.all()) {
+    if (topic->replication || topic->is_channel()) continue;
+    const auto absence = absences_.find(topic->tag);
+    if (absence != absences_.end() && absence->second.judge_at != never) continue;
+    const std::optional<Time> since = traces_.review(*topic);
+    if (!since) continue;
+    traces_.restart(now, *topic);
+    if (!needs_absence_watch(*topic)) continue;
+    if (topic->uses.delivers()) report(topic->tag, *since);
+    tell_leaves(now, *topic, *since);
   }
-  absence.known = std::move(known);
-  return false;
 }
 
 // Members advertise only the newest streams. If those fill the stream set, older ones may have begun within
@@ -308,6 +327,15 @@ void AbsenceWatch::watch_crowded_topics(Time now) {
 void AbsenceWatch::tell_patterns(Time now, Time since) {
   patterns_told_at_ = now;
   report({}, since);
+}
+
+void AbsenceWatch::tell_leaves(Time now, const TopicState& topic, Time since) {
+  if (!topic.leaves || topic.replication) return;
+  const auto span =
+      std::chrono::ceil<std::chrono::milliseconds>(std::min(now - since, absence_remembered_for));
+  for (const auto& [id, leaf] : topic.leaves->all)
+    peer_.fx.send(leaf.link, Flow::control,
+                  wire::LeafAbsence{topic.tag, static_cast<std::uint32_t>(span.count())});
 }
 
 void AbsenceWatch::report(TopicTag topic, Time since) {

@@ -4,12 +4,12 @@
 // this peer was out of touch with them, or if the absence has outlasted the retention.
 #pragma once
 
+#include "overlay/core/delivery/member_traces.hpp"
 #include "overlay/core/replicas/replica_manager.hpp"
 #include "overlay/roster/member.hpp"
 #include "overlay/stream/stream_key.hpp"
 
 #include <map>
-#include <optional>
 #include <set>
 #include <vector>
 
@@ -26,9 +26,15 @@ class AbsenceWatch {
   void on_joined_alone(Time now, const TopicState& topic);
   // A pattern subscription is owed all events of this topic, and has only now learned of it.
   void on_matched(Time now, const TopicState& topic, Time since);
+  // The peer has neither answered nor refused, so it may run behind a partition.
+  enum class Silence : std::uint8_t { of_link, of_dial };
+  void on_silent(Time now, const PeerId& peer, Silence silence);
+  // The parent of this leaf may have missed events since then.
+  void on_parent_absent(Time now, const TopicState& topic, Time since);
   // The overlay may have forgotten publishers that came and went since then, without this peer's notice.
   enum class Traces : std::uint8_t { of_implicit_topics, all };
   void on_traces_lost(Time now, Time since, Traces traces);
+  [[nodiscard]] MemberTraces& traces() { return traces_; }
   // Call it every second.
   void sweep(Time now);
 
@@ -51,41 +57,38 @@ class AbsenceWatch {
     std::vector<Lost> lost{};
     std::set<StreamKey> known{};   // the members that the topic's record had named before
     bool may_lack_traces = false;  // The record may no longer name every member of that time.
-  };
-  // An absence that has ended without a gap and without a witness. Later evidence still causes the gap.
-  struct Unproven {
-    Time since{};
-    std::set<StreamKey> known;
-    std::optional<StreamKey> suspect{};  // It was unseen at the last review.
+    bool is_told_by_parent = false;
   };
   enum class Fate : std::uint8_t { unknown, returned, ended };
 
   [[nodiscard]] Absence& absence_in(const TopicState& topic, Time since);
-  void note_lost(Absence& absence, const MemberRecord& member) const;
+  // `may_witness`: the member was lost together with the others, so it may have had all their events.
+  void note_lost(Absence& absence, const MemberRecord& member, bool may_witness) const;
   void note_silent_members(Time since);
   void begin_own_absence(Time since);
   void note_return(Time now, Time absent_since);
   void end_own_absence(Time now);
-  [[nodiscard]] static Fate fate_of(const TopicState& topic, const Absence& absence, const Lost& lost);
-  [[nodiscard]] static bool has_lost(const TopicState& topic, const Absence& absence, Fate fate,
-                                     bool must_take_all);
+  [[nodiscard]] Fate fate_of(const TopicState& topic, const Absence& absence, const Lost& lost) const;
+  [[nodiscard]] bool has_lost(const TopicState& topic, const Absence& absence, Fate fate,
+                              bool must_take_all) const;
   [[nodiscard]] bool has_kept_record(const TopicState& topic, const Absence& absence) const;
   [[nodiscard]] bool had_unseen_member(const TopicState& topic, const Absence& absence) const;
   [[nodiscard]] bool may_have_missed(const TopicState& topic, const Absence& absence) const;
   // Returns true when the absence is settled.
   bool judge(Time now, const TopicState& topic, Absence& absence);
-  // Returns true when it has reported a gap.
-  bool review(const TopicState& topic, Unproven& absence);
-  void review_unproven(Time now);
+  void review_traces(Time now);
   void watch_crowded_topics(Time now);
   void tell_patterns(Time now, Time since);
+  void tell_leaves(Time now, const TopicState& topic, Time since);
   void report(TopicTag topic, Time since);
 
   PeerContext& peer_;
   TopicTable& topics_;
   ReplicaManager& replicas_;
   std::map<TopicTag, Absence> absences_;
-  std::map<TopicTag, Unproven> unproven_;
+  MemberTraces traces_{peer_};
+  // The former members whose end has been judged, while the roster remembers them.
+  std::set<std::pair<TopicTag, StreamKey>> judged_;
   Time review_at_{};
   Time patterns_told_at_ = never;
   Time away_since_ = never;

@@ -541,6 +541,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::leaf_watch: return to<wire::LeafWatch>(records_, f);
     case Kind::leaf_join: return to<wire::LeafJoin>(sponsor_, f);
     case Kind::leaf_roster: return to<wire::LeafRoster>(uplink_, f);
+    case Kind::leaf_former_members: return to<wire::LeafFormerMembers>(uplink_, f);
+    case Kind::leaf_absence: return to<wire::LeafAbsence>(uplink_, f);
     case Kind::leaf_frontiers: return to_multicast<wire::LeafFrontiers>(f);
 
     case Kind::direct: return to<wire::Direct>(direct_, f);

@@ -32,7 +32,7 @@ void OutageCheck::start(Time now) {
 
 bool OutageCheck::is_away(Time now) const {
   const bool needs_neighbour = peer_.self.role == NodeRole::program && peer_.membership.has_seeds();
-  return peer_.reach.is_out_of_touch(now) || peer_.reach.cut_off() ||
+  return peer_.reach.is_out_of_touch(now) || peer_.reach.is_outside_majority() || peer_.reach.cut_off() ||
          (needs_neighbour && peer_.membership.active().empty());
 }
 
@@ -110,9 +110,14 @@ void OutageCheck::on(Time now, const LinkInfo& from, const wire::OutageQuery& me
                                    .running_ms = is_only_node ? uptime_ms : message.since_ms});
 }
 
-void OutageCheck::on(Time now, const LinkInfo& /*from*/, const wire::OutageAnswer& message) {
+void OutageCheck::on(Time now, const LinkInfo& from, const wire::OutageAnswer& message) {
+  if ((from.flags & wire::flag_guest) != 0) return;
   const Time since = std::exchange(queried_outage_, never);
-  if (since == never) return;
+  if (since == never) {
+    const std::chrono::milliseconds span{std::min(message.running_ms, whole_ms(now - started_at_))};
+    if (!message.is_unbroken) absences_.on_traces_lost(now, now - span, AbsenceWatch::Traces::all);
+    return;
+  }
   if (!message.is_unbroken) absences_.on_traces_lost(now, since, AbsenceWatch::Traces::all);
   if (!has_asked_ || since != in_touch_at_) return;
   const std::chrono::milliseconds running{std::min(message.running_ms, whole_ms(returned_at_ - since))};
@@ -125,6 +130,10 @@ void OutageCheck::end_outage(Time now, Duration unobserved) {
       std::ranges::none_of(unreached_, [&](const Run& run) { return still_runs(run); })) {
     traces_lost_at_ = now;
     absences_.on_traces_lost(now, in_touch_at_, AbsenceWatch::Traces::all);
+    // Those who were linked throughout have noticed no outage if this node was in the older half of a split.
+    for (const LinkInfo& link : peer_.links.all())
+      if (!peer_.nodes.find(link.peer) && link.since <= in_touch_at_)
+        peer_.fx.send(link.id, Flow::control, wire::OutageAnswer{false, whole_ms(now - in_touch_at_)});
   }
   if (unobserved >= peer_.config.directory.lease_min / 2)
     absences_.on_traces_lost(now, in_touch_at_, AbsenceWatch::Traces::of_implicit_topics);

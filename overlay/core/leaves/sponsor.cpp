@@ -2,6 +2,7 @@
 #include "overlay/core/leaves/sponsor.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/directory/named_members.hpp"
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_frames.hpp"
@@ -102,6 +103,7 @@ void Sponsor::admit(Time now, TopicState& topic, const LinkInfo& link) {
     entry = nullptr;
   }
   if (!entry) return detach(topic, link.peer, now + sponsor_stays_least);
+  send_former_members(topic, link);
   send_roster(topic, link.id, leaf.wishes);
   attach(topic, link, *entry, (leaf.wishes & wire::leaf_resumes) != 0);
 }
@@ -122,6 +124,17 @@ void Sponsor::detach(TopicState& topic, const PeerId& leaf, Time stay_until) {
   topic.leaves->stay_until = std::max(topic.leaves->stay_until, stay_until);
   topic.leaves->waiting.erase(leaf);
   topic.leaves->all.erase(leaf);
+}
+
+void Sponsor::send_former_members(const TopicState& topic, const LinkInfo& leaf) {
+  const TopicRecord* record = topic.replication ? nullptr : peer_.directory.find(topic.tag);
+  if (!record) return;
+  wire::LeafFormerMembers message{topic.tag};
+  for (const auto& [id, incarnation] : named_members(*record))
+    if (const MemberRecord* member = topic.members().find(id);
+        id != leaf.peer && (!member || member->incarnation != incarnation))
+      message.processes.push_back({id, incarnation});
+  if (!message.processes.empty()) peer_.fx.send(leaf.id, Flow::control, message);
 }
 
 void Sponsor::send_roster(const TopicState& topic, LinkId leaf, std::uint8_t wishes) {

@@ -31,6 +31,7 @@ class Sponsor {
   void admit(Time now, TopicState& topic, const LinkInfo& link);
   void attach(TopicState& topic, const LinkInfo& link, const MemberRecord& entry, bool resumes);
   static void detach(TopicState& topic, const PeerId& leaf, Time stay_until);
+  void send_former_members(const TopicState& topic, const LinkInfo& leaf);
   void send_roster(const TopicState& topic, LinkId leaf, std::uint8_t wishes);
   void on_member_changed(Time now, TopicState& topic, const PeerId& id);
   // False: this peer is no parent in the topic any more.

@@ -49,6 +49,7 @@ void Uplink::finish_step(Time now) {
 void Uplink::sweep(Time now) {
   if (peer_.leaving) return;
   for (const auto& topic : topics_.all()) update(now, *topic);
+  if (const LinkInfo* parent = peer_.links.parent(); parent && is_informed_) served_at_ = parent->last_heard;
   if (now < prune_at_ || parent_ == LinkId{}) return;
   prune_at_ = now + leaf_watch_idle_for / 4;
   watch_records(now);
@@ -79,7 +80,10 @@ void Uplink::update(Time now, const TopicState& open) {
     return peer_.fx.send(parent_, Flow::control, wire::LeafJoin{topic.tag, wishes});
   if (!peer_.watches.covers(topic.name)) peer_.watches.want(now, topic.name);
   peer_.watches.send(parent_, peer_.fx);
-  if (topic.roster().ready()) wishes |= wire::leaf_resumes;
+  if (topic.roster().ready()) {
+    wishes |= wire::leaf_resumes;
+    absences_.on_joined_alone(std::max(served_at_, topic.opening.at), topic);
+  }
   if (topic.multicast.wants_history() && !topic.multicast.started()) wishes |= wire::leaf_wants_history;
   peer_.fx.send(parent_, Flow::control, wire::LeafJoin{topic.tag, wishes},
                 peer_.slabs.copy(topic.roster().sign_for_parent(now)));
@@ -107,6 +111,18 @@ void Uplink::on_unknown(Time now, TopicState& topic) {
   peer_.fx.send(parent_, Flow::control, wire::TopicPush{tag, record->version, statements});
   topic.sponsor.parent = {};
   topic.sponsor.retry_at = topic.sponsor.retry_at == Time{} ? now : now + peer_.rng.jitter(leaf_rejoin_after);
+}
+
+void Uplink::on(Time, const LinkInfo& from, const wire::LeafFormerMembers& message) {
+  const TopicState* topic = from.is_parent ? topics_.find(message.topic) : nullptr;
+  if (!topic) return;
+  for (const auto& [id, incarnation] : message.processes)
+    absences_.traces().note_member(*topic, {id, incarnation});
+}
+
+void Uplink::on(Time now, const LinkInfo& from, const wire::LeafAbsence& message) {
+  if (const TopicState* topic = from.is_parent ? topics_.find(message.topic) : nullptr)
+    absences_.on_parent_absent(now, *topic, now - std::chrono::milliseconds{message.since_ms});
 }
 
 void Uplink::on(Time now, const LinkInfo& from, const wire::LeafRoster& message, const EventRef& body) {

@@ -9,8 +9,9 @@ namespace boato {
 
 class Uplink {
  public:
-  Uplink(PeerContext& peer, TopicTable& topics, RosterDriver& rosters, TopicManager& manager)
-      : peer_{peer}, topics_{topics}, rosters_{rosters}, manager_{manager} {}
+  Uplink(PeerContext& peer, TopicTable& topics, RosterDriver& rosters, TopicManager& manager,
+         AbsenceWatch& absences)
+      : peer_{peer}, topics_{topics}, rosters_{rosters}, manager_{manager}, absences_{absences} {}
 
   // Makes the leaf's only neighbour its parent.
   void on_active_changed(Time now);
@@ -18,6 +19,8 @@ class Uplink {
   void finish_step(Time now);
   void sweep(Time now);
   void on(Time now, const LinkInfo& from, const wire::LeafRoster& message, const EventRef& body);
+  void on(Time now, const LinkInfo& from, const wire::LeafFormerMembers& message);
+  void on(Time now, const LinkInfo& from, const wire::LeafAbsence& message);
   // A leaf learns of the topic's other leaves only after this call. True: waiting adds no member.
   bool knows_all_members(TopicTag tag);
 
@@ -31,7 +34,9 @@ class Uplink {
   TopicTable& topics_;
   RosterDriver& rosters_;
   TopicManager& manager_;
+  AbsenceWatch& absences_;
   LinkId parent_;
+  Time served_at_{};  // A parent was last heard then.
   std::uint64_t seen_edits_ = 0;
   Time prune_at_{};
   bool is_informed_ = false;  // This parent has answered the watches that the leaf brought along.

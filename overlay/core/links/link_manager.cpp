@@ -140,6 +140,7 @@ void LinkManager::remove_link(Time now, const LinkInfo& link, CloseReason why) {
   peer_.dialer.on_link_down(now, link, why);
   relays_.on_link_down(now, link, why);
   peer_.note_link_down(now, link, why);
+  if (is_silence(why)) absences_.on_silent(now, link.peer, AbsenceWatch::Silence::of_link);
   peer_.membership.on_link_down(now, link, why, peer_.fx);
   for (const auto& topic : topics_.all()) report_link_down(now, topics_.edit(*topic), link, why);
   reassign(now, duties);
@@ -169,6 +170,7 @@ void LinkManager::on_dial_failed(Time now, const DialWish& failed) {
   peer_.dialer.on_result(now, dial, false);
   peer_.membership.on_dial_failed(now, dial, peer_.fx);
   if (dial.peer == PeerId{}) return;
+  if (!dial.vacant) absences_.on_silent(now, dial.peer, AbsenceWatch::Silence::of_dial);
   for (const auto& open : topics_.all()) {
     TopicState& topic = topics_.edit(*open);
     if (topic.replication) topic.replication->links.on_dial_failed(now, dial);

@@ -17,8 +17,9 @@ class RelayDriver;
 
 class LinkManager {
  public:
-  LinkManager(PeerContext& peer, RelayDriver& relays, TopicTable& topics, RosterDriver& rosters)
-      : peer_{peer}, relays_{relays}, topics_{topics}, rosters_{rosters} {}
+  LinkManager(PeerContext& peer, RelayDriver& relays, TopicTable& topics, RosterDriver& rosters,
+              AbsenceWatch& absences)
+      : peer_{peer}, relays_{relays}, topics_{topics}, rosters_{rosters}, absences_{absences} {}
 
   void start(Time now) { next_sweep_ = now + peer_.config.sweep_every; }
   // Empty: the link was closed because it is a duplicate or leads to this peer itself.
@@ -63,6 +64,7 @@ class LinkManager {
   RelayDriver& relays_;
   TopicTable& topics_;
   RosterDriver& rosters_;
+  AbsenceWatch& absences_;
   CongestionWatch congestion_{peer_, relays_};
   Stragglers stragglers_{peer_.config.multicast, peer_.links};
   TopicLinkUses topic_uses_{topics_};

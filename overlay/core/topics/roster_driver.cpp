@@ -4,6 +4,7 @@
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/directory/named_members.hpp"
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/predicate.hpp"
 #include "overlay/interest/summary_reference.hpp"
@@ -54,13 +55,15 @@ OwnEntry RosterDriver::own_entry(const TopicState& topic) const {
       peer_.config.interest_routed &&
       (announced == interest_nothing || may_filter(peer_, peer_.self.id, topic.name, announced));
   const std::string_view shown = is_routed ? std::string_view{announced} : interest_everything;
+  const TopicRecord* record = topic.replication ? nullptr : peer_.directory.find(topic.tag);
   return {topic.uses.delivers() ? shown : interest_nothing,
           peer_.self.attributes,
           topic.replica(),
           topic.own_stream.resumption(),
           left_version_,
           static_cast<bool>(topic.leaves),
-          topic.ordering && topic.ordering->poll.mode == NumberPoll::Mode::on};
+          topic.ordering && topic.ordering->poll.mode == NumberPoll::Mode::on,
+          record ? former_run_of(*record, {peer_.self.id, peer_.self.incarnation}) : Incarnation{}};
 }
 
 std::vector<RecordRef> RosterDriver::keep_verified_contacts(Time now, const TopicRecord& record) const {
@@ -256,7 +259,11 @@ void RosterDriver::on_roster_ready(Time now, TopicState& topic, LinkId welcomed_
     t.multicast.start(now);
   });
   if (topic.replica()) announce_contact(now, topic);  // new members and publishers must find the replicas
+  absences_.traces().restart(now, topic);
   if (welcomed_by == LinkId{}) absences_.on_joined_alone(now, topic);
+  if (const Time asked = now - peer_.config.roster.alone_after;
+      welcomed_by == LinkId{} && topic.opening.at <= asked)
+    peer_.reach.await_neighbour(now, asked);
   const auto welcome = welcomed_by != LinkId{} ? std::optional{welcomed_by} : std::nullopt;
   with_channel(topic, [&](TopicState& t) {
     if (t.wants_events()) t.multicast.request_start(now, welcome, peer_.fx);
@@ -279,8 +286,10 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
       topic.leaves->changed.insert(change.peer);
       peer_.sponsor_due.insert(topic.tag);
     }
-    if (const MemberRecord* member = topic.members().find(change.peer))
+    if (const MemberRecord* member = topic.members().find(change.peer)) {
       delivery_.start_resumed_stream(now, topic, *member);
+      absences_.traces().note_member(topic, {member->id, member->incarnation});
+    }
     switch (change.kind) {
       case RosterChange::Kind::ready: on_roster_ready(now, topic, change.link); break;
       case RosterChange::Kind::joined:

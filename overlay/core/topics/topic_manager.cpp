@@ -108,6 +108,7 @@ TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
     topic.delivery.restore(now, std::move(context->second));
     closed_contexts_.erase(context);
   }
+  former_positions_.resume(now, topic, peer_.fx);
   if (wire::is_decided(record.contract)) {
     channels_.open(now, topic, record);
     channels_.continue_own_stream(now, topic);
@@ -129,6 +130,7 @@ void TopicManager::start_own_stream_after(Time now, TopicState& topic, Seq last)
 
 void TopicManager::destroy(Time now, TopicState& topic) {
   stream_ends_.note(now, topic.tag, topic.own_stream.last());
+  if (!peer_.directory.find(topic.tag)) former_positions_.note(topic);
   if (topic.ordering) channels_.close(topic);
   if (topic.role.joined()) rosters_.leave(now, topic);
   if (auto heads = topic.delivery.take_heads(); heads && !heads->empty()) {

@@ -4,6 +4,7 @@
 
 #include <boato/result.hpp>
 
+#include "overlay/core/delivery/former_positions.hpp"
 #include "overlay/core/per_topic/topic_use.hpp"
 #include "overlay/core/replicas/order_channels.hpp"
 #include "overlay/core/streams/stream_ends.hpp"
@@ -85,6 +86,7 @@ class TopicManager {
   RosterDriver& rosters_;
   PatternSet patterns_;
   StreamEnds stream_ends_;
+  FormerPositions former_positions_;
   std::map<TopicTag, Time> unmatched_;  // When the new topics arrived for which the patterns lacked room.
   bool patterns_lacked_room_ = false;
   // The causal context of recently closed topics. Events published after a reopen depend on it.

@@ -38,8 +38,10 @@ void StartPositions::repair_early_holes(Time now) {
 
 std::optional<StreamIndex> StartPositions::start_late(Time now, StreamTag tag, Seq upto, Duration within) {
   if (!participation_.started() || now - participation_.receiving_since() > within) return std::nullopt;
-  if (const auto known = context_.streams.find(tag); known && context_.streams[*known].frontier() > Seq{})
-    return std::nullopt;
+  // A stream without a name has only a start position, which may be from an earlier life of the topic.
+  const auto known = context_.streams.find(tag);
+  const Seq frontier = known ? context_.streams[*known].frontier() : Seq{};
+  if (frontier > Seq{} && (context_.streams[*known].named() || frontier >= upto)) return std::nullopt;
   const auto stream = context_.streams.start_at(now, tag, upto);
   if (!stream) return std::nullopt;
   voucher_.on_start(*stream, upto);

@@ -106,6 +106,8 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::leaf_hello: return "leaf_hello";
     case Kind::leaf_watch: return "leaf_watch";
     case Kind::leaf_join: return "leaf_join";
+    case Kind::leaf_absence:
+    case Kind::leaf_former_members:
     case Kind::leaf_roster: return "leaf_roster";
     case Kind::leaf_frontiers: return "leaf_frontiers";
     case Kind::mesh: return "mesh";

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "overlay/core/delivery/member_traces.hpp"
+
+#include "overlay/core/base/peer_context.hpp"
+#include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/directory/named_members.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
+#include "overlay/roster/roster_machine.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t noted_members_max = 64;
+
+bool lists_process(const std::vector<StreamKey>& processes, const StreamKey& process) {
+  return std::ranges::find(processes, process) != processes.end();
+}
+
+}  // namespace
+
+void MemberTraces::note_member(const TopicState& topic, const StreamKey& process) {
+  if (topic.replication || process.publisher == peer_.self.id) return;
+  std::vector<StreamKey>& noted = topics_[topic.tag].noted;
+  std::erase(noted, process);
+  if (noted.size() == noted_members_max) noted.erase(noted.begin());
+  noted.push_back(process);
+}
+
+std::vector<StreamKey> MemberTraces::named_in(const TopicState& topic) const {
+  if (topic.roster().has_sponsor()) {
+    const auto traces = topics_.find(topic.tag);
+    return traces == topics_.end() ? std::vector<StreamKey>{} : traces->second.noted;
+  }
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  return record ? named_members(*record) : std::vector<StreamKey>{};
+}
+
+void MemberTraces::restart(Time now, const TopicState& topic) {
+  if (topic.replication) return;
+  // The roster reports no changes while this peer joins.
+  const auto members = topic.members().routers();
+  for (const RingMember& member : members.first(std::min(members.size(), noted_members_max)))
+    note_member(topic, {member.record->id, member.record->incarnation});
+  if (topic.roster().has_sponsor()) return;
+  Traces& traces = topics_[topic.tag];
+  traces.since = now;
+  traces.known = named_in(topic);
+  traces.unmet.clear();
+}
+
+bool MemberTraces::has_met(const TopicState& topic, const Traces& traces, const StreamKey& process) const {
+  if (process.publisher == peer_.self.id || lists_process(traces.known, process) ||
+      lists_process(traces.noted, process))
+    return true;
+  const MemberRecord* entry = topic.multicast.judge().holders().entry_of(process.publisher);
+  if (entry && entry->incarnation == process.incarnation) return true;
+  const StreamTag stream = peer_.stream_tag(topic.id, process);
+  return topic.streams.find(stream) || topic.streams.retired().find(stream);
+}
+
+// The roster and repair get one interval to bring news of a process.
+std::optional<Time> MemberTraces::review(const TopicState& topic) {
+  const auto found = topics_.find(topic.tag);
+  if (found == topics_.end() || found->second.since == never) return std::nullopt;
+  Traces& traces = found->second;
+  std::vector<StreamKey> known, unmet;
+  for (const StreamKey& process : named_in(topic)) {
+    const bool is_met = has_met(topic, traces, process);
+    if (!is_met && lists_process(traces.unmet, process)) return traces.since;
+    (is_met ? known : unmet).push_back(process);
+  }
+  traces.known = std::move(known);
+  traces.unmet = std::move(unmet);
+  return std::nullopt;
+}
+
+}  // namespace boato

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// Finds former members of a topic without replicas that this peer has never met.
+//
+// A publisher behind a partition can join, get receipts and end while this peer notices nothing. Its entry in
+// the topic's record then arrives later, and is the only trace of its events.
+#pragma once
+
+#include "overlay/stream/stream_key.hpp"
+
+#include <map>
+#include <optional>
+#include <vector>
+
+namespace boato {
+
+class PeerContext;
+class TopicState;
+
+class MemberTraces {
+ public:
+  explicit MemberTraces(const PeerContext& peer) : peer_{peer} {}
+
+  // The process is in the roster, or the parent of this leaf has named it.
+  void note_member(const TopicState& topic, const StreamKey& process);
+  // The members that the topic's record names. A leaf's record names none, so it lists the noted ones.
+  [[nodiscard]] std::vector<StreamKey> named_in(const TopicState& topic) const;
+  // The processes that are named now are accounted for.
+  void restart(Time now, const TopicState& topic);
+  // Call it at intervals. The result is the start of a period in which an unknown process was a member.
+  [[nodiscard]] std::optional<Time> review(const TopicState& topic);
+  template <class Predicate>
+  void forget_if(const Predicate& has_ended) {
+    std::erase_if(topics_, [&](const auto& entry) { return has_ended(entry.first); });
+  }
+
+ private:
+  struct Traces {
+    Time since = never;            // never: this peer has not joined yet.
+    std::vector<StreamKey> noted;  // the newest last
+    std::vector<StreamKey> known;  // the named processes that are accounted for
+    std::vector<StreamKey> unmet;  // the other ones, at the last review
+  };
+
+  [[nodiscard]] bool has_met(const TopicState& topic, const Traces& traces, const StreamKey& process) const;
+
+  const PeerContext& peer_;
+  std::map<TopicTag, Traces> topics_;
+};
+
+}  // namespace boato
