@@ -245,6 +245,7 @@ target_sources(boato PRIVATE
   core/access/access_checks.cpp
   core/access/access_gossip.cpp
   core/access/read_guard.cpp
+  core/base/named_members.cpp
   core/base/peer_context.cpp
   core/base/reach.cpp
   core/base/topic_state.cpp
@@ -263,7 +264,6 @@ target_sources(boato PRIVATE
   core/directory/directory_follower.cpp
   core/directory/lease_keeper.cpp
   core/directory/name_lookup.cpp
-  core/directory/named_members.cpp
   core/directory/topic_mover.cpp
   core/dispatch/frame_router.cpp
   core/dispatch/history_router.cpp

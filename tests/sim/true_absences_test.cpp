@@ -227,6 +227,21 @@ TEST_P(SubscriberOfTheOnlyNode, GetsNoGapForARestart) {
   EXPECT_THAT(heard->gaps, IsEmpty());
 }
 
+TEST_P(SubscriberOfTheOnlyNode, GetsNoGapForRestartsInQuickSuccession) {
+  for (int restart = 0; restart < 3; ++restart) {
+    site.lifecycle().leave(0);
+    site.pass(seconds{3});
+    site.lifecycle().start(0);
+    site.pass(seconds{4});
+    publish(open(0, "t"), "event");
+    site.pass(seconds{3});
+  }
+  site.pass(minutes{1});
+
+  EXPECT_THAT(heard->events, testing::SizeIs(3));
+  EXPECT_THAT(heard->gaps, IsEmpty());
+}
+
 TEST_P(SubscriberOfTheOnlyNode, GetsAGapForARunThatItHasNotSeen) {
   site.crash(0);
   site.pass(seconds{1});

@@ -58,7 +58,11 @@ void AbsenceWatch::on_step(Time now, Time last_step) {
 }
 
 void AbsenceWatch::on_joined_alone(Time now, const TopicState& topic) {
-  if (!needs_absence_watch(topic) || absences_.contains(topic.tag)) return;
+  // A leaf has no other check for unseen members, so one that still waits for a silent member begins it too.
+  const auto pending = absences_.find(topic.tag);
+  const bool waits = pending != absences_.end() && pending->second.cause == Cause::silence;
+  if (!needs_absence_watch(topic) || (pending != absences_.end() && !(waits && topic.roster().has_sponsor())))
+    return;
   // Replicas reveal expired events, unless a filter hides them.
   if (topic.replication && !topic.multicast.is_filtered()) return;
   Absence& absence = absence_in(topic, now);
@@ -206,8 +210,12 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
            });
   };
   return std::ranges::any_of(traces_.named_in(topic), [&](const StreamKey& process) {
+    // The roster also lists a member that has crashed unnoticed, until it counts as failed.
+    const Gone* gone = topic.members().find_gone(process.publisher);
+    const bool has_failed = gone && (gone->last->flags & wire::flag_leaving) == 0;
+    const bool was_listed = traces_.was_in_roster(topic, process) && !has_failed;
     return !absence.known.contains(process) && !has_process(topic.members(), process) &&
-           process.publisher != peer_.self.id && (was_away || !was_met(process));
+           process.publisher != peer_.self.id && ((was_away && !was_listed) || !was_met(process));
   });
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/delivery/member_traces.hpp"
 
+#include "overlay/core/base/named_members.hpp"
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/base/topic_state.hpp"
-#include "overlay/core/directory/named_members.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
@@ -21,18 +21,28 @@ bool lists_process(const std::vector<StreamKey>& processes, const StreamKey& pro
 
 }  // namespace
 
-void MemberTraces::note_member(const TopicState& topic, const StreamKey& process) {
+void MemberTraces::note_member(const TopicState& topic, const StreamKey& process, Source source) {
   if (topic.replication || process.publisher == peer_.self.id) return;
-  std::vector<StreamKey>& noted = topics_[topic.tag].noted;
-  std::erase(noted, process);
+  const Noted newest{process, source == Source::roster || was_in_roster(topic, process)};
+  std::vector<Noted>& noted = topics_[topic.tag].noted;
+  std::erase_if(noted, [&](const Noted& member) { return member.process == process; });
   if (noted.size() == noted_members_max) noted.erase(noted.begin());
-  noted.push_back(process);
+  noted.push_back(newest);
+}
+
+bool MemberTraces::was_in_roster(const TopicState& topic, const StreamKey& process) const {
+  const auto traces = topics_.find(topic.tag);
+  return traces != topics_.end() && std::ranges::any_of(traces->second.noted, [&](const Noted& member) {
+           return member.was_in_roster && member.process == process;
+         });
 }
 
 std::vector<StreamKey> MemberTraces::named_in(const TopicState& topic) const {
   if (topic.roster().has_sponsor()) {
-    const auto traces = topics_.find(topic.tag);
-    return traces == topics_.end() ? std::vector<StreamKey>{} : traces->second.noted;
+    std::vector<StreamKey> processes;
+    if (const auto traces = topics_.find(topic.tag); traces != topics_.end())
+      for (const Noted& member : traces->second.noted) processes.push_back(member.process);
+    return processes;
   }
   const TopicRecord* record = peer_.directory.find(topic.tag);
   return record ? named_members(*record) : std::vector<StreamKey>{};
@@ -53,7 +63,7 @@ void MemberTraces::restart(Time now, const TopicState& topic) {
 
 bool MemberTraces::has_met(const TopicState& topic, const Traces& traces, const StreamKey& process) const {
   if (process.publisher == peer_.self.id || lists_process(traces.known, process) ||
-      lists_process(traces.noted, process))
+      was_in_roster(topic, process))
     return true;
   const MemberRecord* entry = topic.multicast.judge().holders().entry_of(process.publisher);
   if (entry && entry->incarnation == process.incarnation) return true;

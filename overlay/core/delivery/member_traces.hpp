@@ -7,6 +7,7 @@
 
 #include "overlay/stream/stream_key.hpp"
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <vector>
@@ -20,8 +21,10 @@ class MemberTraces {
  public:
   explicit MemberTraces(const PeerContext& peer) : peer_{peer} {}
 
-  // The process is in the roster, or the parent of this leaf has named it.
-  void note_member(const TopicState& topic, const StreamKey& process);
+  enum class Source : std::uint8_t { roster, parents_record };
+  void note_member(const TopicState& topic, const StreamKey& process, Source source = Source::roster);
+  // The process is among the last ones that this peer has had in its roster.
+  [[nodiscard]] bool was_in_roster(const TopicState& topic, const StreamKey& process) const;
   // The members that the topic's record names. A leaf's record names none, so it lists the noted ones.
   [[nodiscard]] std::vector<StreamKey> named_in(const TopicState& topic) const;
   // The processes that are named now are accounted for.
@@ -34,9 +37,13 @@ class MemberTraces {
   }
 
  private:
+  struct Noted {
+    StreamKey process;
+    bool was_in_roster = false;
+  };
   struct Traces {
     Time since = never;            // never: this peer has not joined yet.
-    std::vector<StreamKey> noted;  // the newest last
+    std::vector<Noted> noted;      // the newest last
     std::vector<StreamKey> known;  // the named processes that are accounted for
     std::vector<StreamKey> unmet;  // the other ones, at the last review
   };

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/core/leaves/sponsor.hpp"
 
+#include "overlay/core/base/named_members.hpp"
 #include "overlay/core/base/topic_state.hpp"
-#include "overlay/core/directory/named_members.hpp"
 #include "overlay/order/numbered_run.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_frames.hpp"

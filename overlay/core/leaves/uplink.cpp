@@ -117,7 +117,7 @@ void Uplink::on(Time, const LinkInfo& from, const wire::LeafFormerMembers& messa
   const TopicState* topic = from.is_parent ? topics_.find(message.topic) : nullptr;
   if (!topic) return;
   for (const auto& [id, incarnation] : message.processes)
-    absences_.traces().note_member(*topic, {id, incarnation});
+    absences_.traces().note_member(*topic, {id, incarnation}, MemberTraces::Source::parents_record);
 }
 
 void Uplink::on(Time now, const LinkInfo& from, const wire::LeafAbsence& message) {

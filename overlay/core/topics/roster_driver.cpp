@@ -3,8 +3,8 @@
 
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/mutants.hpp"
+#include "overlay/core/base/named_members.hpp"
 #include "overlay/core/base/topic_state.hpp"
-#include "overlay/core/directory/named_members.hpp"
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/predicate.hpp"
 #include "overlay/interest/summary_reference.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "overlay/core/directory/named_members.hpp"
+#include "overlay/core/base/named_members.hpp"
 
 #include "overlay/membership/topic_record.hpp"
 
