@@ -126,7 +126,9 @@ INSTANTIATE_TEST_SUITE_P(Seeds, NameStorm, testing::Range(1, 121));
 // A leaf's parent forgets the topic (345, 817), or loses touch with the publisher (511, 1431). The
 // publisher's links are reset (1991), it is unknown to the subscriber (1954, 2086), or a silent member
 // returns (1463).
-INSTANTIATE_TEST_SUITE_P(Saved, NameStorm, testing::Values(345, 511, 817, 1431, 1463, 1954, 1991, 2086));
+// Members end while a leaf has no parent (395, 731, 979).
+INSTANTIATE_TEST_SUITE_P(Saved, NameStorm,
+                         testing::Values(345, 395, 511, 731, 817, 979, 1431, 1463, 1954, 1991, 2086));
 
 TEST_P(NameStorm, GivesEachEventOnceOrAGap) {
   for (std::uint32_t peer = 0; peer < peers_.size(); ++peer) start(peer);

@@ -87,6 +87,11 @@ void AbsenceWatch::on_silent(Time now, const PeerId& peer, Silence silence) {
   }
 }
 
+void AbsenceWatch::on_gone_meanwhile(const TopicState& topic, const MemberRecord& member) {
+  if (const auto absence = absences_.find(topic.tag); absence != absences_.end())
+    note_lost(absence->second, member, false);
+}
+
 // The leaf may have noticed the same outage, and then reports one gap for both.
 void AbsenceWatch::on_parent_absent(Time now, const TopicState& topic, Time since) {
   if (!needs_absence_watch(topic)) return;

@@ -29,6 +29,8 @@ class AbsenceWatch {
   // The peer has neither answered nor refused, so it may run behind a partition.
   enum class Silence : std::uint8_t { of_link, of_dial };
   void on_silent(Time now, const PeerId& peer, Silence silence);
+  // The member has gone while this leaf had no parent.
+  void on_gone_meanwhile(const TopicState& topic, const MemberRecord& member);
   // The parent of this leaf may have missed events since then.
   void on_parent_absent(Time now, const TopicState& topic, Time since);
   // The overlay may have forgotten publishers that came and went since then, without this peer's notice.

@@ -6,6 +6,9 @@
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
+#include <algorithm>
+#include <utility>
+
 namespace boato {
 namespace {
 
@@ -20,6 +23,7 @@ void Uplink::on_active_changed(Time now) {
   // The former parent would go on forwarding.
   if (peer_.links.find(parent_) && !peer_.leaving) peer_.fx.close(parent_, CloseReason::idle);
   parent_ = parent;
+  if (const LinkInfo* link = peer_.links.find(parent)) former_parent_ = std::exchange(parent_id_, link->peer);
   is_informed_ = false;
   peer_.links.set_parent(parent);
   peer_.watches.on_parent_changed();
@@ -116,8 +120,13 @@ void Uplink::on_unknown(Time now, TopicState& topic) {
 void Uplink::on(Time, const LinkInfo& from, const wire::LeafFormerMembers& message) {
   const TopicState* topic = from.is_parent ? topics_.find(message.topic) : nullptr;
   if (!topic) return;
-  for (const auto& [id, incarnation] : message.processes)
+  for (const auto& [id, incarnation] : message.processes) {
     absences_.traces().note_member(*topic, {id, incarnation}, MemberTraces::Source::parents_record);
+    // The former parent has served this leaf until it ended. Any other member may have published since.
+    const MemberRecord* member = topic->members().find(id);
+    if (member && member->incarnation == incarnation && id != former_parent_)
+      absences_.on_gone_meanwhile(*topic, *member);
+  }
 }
 
 void Uplink::on(Time now, const LinkInfo& from, const wire::LeafAbsence& message) {

@@ -36,6 +36,7 @@ class Uplink {
   TopicManager& manager_;
   AbsenceWatch& absences_;
   LinkId parent_;
+  PeerId parent_id_, former_parent_;
   Time served_at_{};  // A parent was last heard then.
   std::uint64_t seen_edits_ = 0;
   Time prune_at_{};
