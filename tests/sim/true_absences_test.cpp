@@ -210,6 +210,25 @@ TEST_F(TrueAnswers, APatternGetsNoEventAgainWhenADeclarationRevivesARemovedTopic
   EXPECT_THAT(heard.events, ElementsAre("event", "later"));
 }
 
+// The leaf ends before it has sent its earlier events to the new replicas.
+TEST_F(TrueAnswers, AnOutboxDeliversAStreamThatBeganInAnImplicitTopic) {
+  const std::uint32_t leaf = site.add_device(true);
+  subscribe(leaf, "t");
+  const auto topic = open(leaf, "t");
+  publish(topic, "implicit", 2);
+  start_call<Topic>(site.peer(0), open_name_call(site.peer(0), "t", ordered, within), [](const auto&) {});
+  ASSERT_TRUE(site.await([&] { return !site.peer(leaf).engine->core().directory().find("t")->implicit; }));
+  site.cut_off({leaf});
+  site.reset_connections();
+  ASSERT_TRUE(site.receipt(TopicAccess::publish(*topic, bytes("kept"), {.receipt = ReceiptLevel::accepted})));
+  site.crash(leaf);
+  const Heard& heard = subscribe(1, "t", {.from = Start::beginning()});
+  site.lifecycle().start(leaf);
+  reconnect();
+
+  EXPECT_THAT(heard.events, testing::Contains("kept"));
+}
+
 class SubscriberOfTheOnlyNode : public ReturningSubscriber {
  protected:
   SubscriberOfTheOnlyNode() : ReturningSubscriber{1} { site.lifecycle().seeds().fix(0, {}); }

@@ -58,10 +58,13 @@ std::optional<OutboxLog> OutboxLog::recover(Journal& journal, const Self& self, 
 void OutboxLog::save_record() {
   OutboxRecord record{topic_, name_, destination_, home_};
   if (delivered_ && delivered_->move) record.streams[delivered_->incarnation].move = delivered_->move;
-  for (const Backlog& stream : streams_)
-    if (const bool has_dropped = stream.floor > stream.released; has_dropped || stream.move)
+  for (const Backlog& stream : streams_) {
+    if (stream.may_follow_hole && !stream.move)
+      record.streams[stream.incarnation] = {Seq{}, std::nullopt};
+    else if (const bool has_dropped = stream.floor > stream.released; has_dropped || stream.move)
       record.streams[stream.incarnation] = {has_dropped ? std::optional{stream.released} : std::nullopt,
                                             stream.move};
+  }
   LogMeta meta;
   meta.config = encode_outbox_record(record);
   journal_.save(slot_, std::move(meta), {}, 0);
@@ -170,6 +173,7 @@ void OutboxLog::append(const EventRef& bytes) {
   if (current() && empty() && current()->last != before) streams_.clear();
   if (!current()) {
     streams_.push_back({self_.incarnation, before, {}, before, before, before, before, self_.id});
+    streams_.back().may_follow_hole = before > Seq{};
     save_record();
     if (before > Seq{}) raise_floor(streams_.back(), before);
   }
@@ -356,7 +360,7 @@ void OutboxLog::release(Seq upto) {
   Seq floor = upto == stream.last ? std::max(upto, stream.synced) : stream.floor;
   for (auto chunk = stream.chunks.begin(); chunk != stream.chunks.end() && chunk->last <= upto; ++chunk)
     floor = std::max(floor, chunk->last);
-  if (had_dropped) save_record();
+  if (std::exchange(stream.may_follow_hole, false) || had_dropped) save_record();
   if (floor > stream.floor) {
     raise_floor(stream, floor);
     journal_.defer_last();

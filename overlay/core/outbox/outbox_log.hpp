@@ -37,6 +37,9 @@ class OutboxLog {
     std::optional<StreamMove> move{};
     std::deque<Chunk> chunks{};
     bool lacks_predecessor = false;  // Its first batch in the store names none.
+    // The stream began outside the outbox, and the replicas may lack that part. Until they confirm an event,
+    // the record calls it dropped, so that the next process fills the hole.
+    bool may_follow_hole = false;
 
     // The replicas know the stream by this incarnation, and its events by numbers that are lower by base().
     [[nodiscard]] Incarnation sent_as() const { return move ? move->incarnation : incarnation; }
