@@ -76,8 +76,8 @@ class RestartStorm : public TrueAnswers, public testing::WithParamInterface<int>
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, RestartStorm, testing::Range(1, 61));
 // The announcement that a subscriber needs is in its own store (74, 83), is there from a voter that it does
-// not know yet (94, 300), or is in an unknown stream (1706).
-INSTANTIATE_TEST_SUITE_P(Saved, RestartStorm, testing::Values(74, 83, 94, 300, 1706));
+// not know yet (94, 300), or is in an unknown stream (1706). A replica gets an old event by repair (1550).
+INSTANTIATE_TEST_SUITE_P(Saved, RestartStorm, testing::Values(74, 83, 94, 300, 1550, 1706));
 
 TEST_P(RestartStorm, LeavesAWorkingTopic) {
   const Contract contract = draw_contract();
@@ -97,6 +97,7 @@ TEST_P(RestartStorm, LeavesAWorkingTopic) {
   for (std::uint32_t peer = 0; peer < peers_.size(); ++peer) {
     const std::vector<std::string>& events = peers_[peer].heard->events;
     SCOPED_TRACE(peer);
+    EXPECT_EQ(std::ranges::count(events, "before"), 0);
     EXPECT_EQ(std::ranges::count(events, "after"), std::ssize(peers_));
     for (int event = 1; event <= published_; ++event)
       EXPECT_LE(std::ranges::count(events, std::to_string(event)), 1) << event;

@@ -33,6 +33,21 @@ void each_arrival(const PeerContext& peer, const TopicState& topic, StreamIndex 
   });
 }
 
+// A batch that has come by repair may have been stored long before, in this replica's store or in that of a
+// replica whose place it has taken.
+Seq highest_repaired(const PeerContext& peer, const TopicState& topic, StreamIndex index, Time moment) {
+  const Stream& stream = topic.streams[index];
+  if (!topic.replica() || stream.tag() == topic.multicast.own_tag() ||
+      (topic.replication->number == 1 && peer.started <= moment))
+    return {};
+  Seq highest;
+  peer.cache.each(topic.slot, index, {Seq{1}, stream.highest()}, [&](const CachedBatch& batch) {
+    if (batch.hops == 0) highest = batch.last;
+    return true;
+  });
+  return highest;
+}
+
 PastPosition position_at(const PeerContext& peer, const TopicState& topic, StreamIndex index, Time moment) {
   const Stream& stream = topic.streams[index];
   if (topic.streams.last_change(index) < moment) return {stream.tag(), stream.highest(), stream.highest()};
@@ -49,7 +64,8 @@ PastPosition position_at(const PeerContext& peer, const TopicState& topic, Strea
   const bool gets_all = topic.replica() || stream.tag() == topic.multicast.own_tag();
   const Seq most = std::max({came_before, undated, gets_all || !stream.sparse() ? before_later : Seq{}});
   const bool is_exact = gets_all && undated == Seq{} && has_all_arrivals_since(peer, topic, moment);
-  return {stream.tag(), is_exact ? most : came_before, most};
+  return {stream.tag(), is_exact ? most : came_before,
+          std::max(most, highest_repaired(peer, topic, index, moment))};
 }
 
 // Each committed event that has arrived since then has taken one number.
