@@ -52,7 +52,8 @@ class KeyActions:
         self.record.key_calls.append(call)
         call.code = child.wait(self.walk.patience)
         call.ended, call.line = self.now(), child.items[0][1] if child.items else error_of(child)
-        call.adrift = (adrift or self.cluster.is_adrift(began)) and not view.replicas
+        knew_map = view.replicas and not (guest and entry.ended < NEVER)  # a guest may have joined a later start
+        call.adrift = (adrift or self.cluster.is_adrift(began)) and not knew_map
         if change:
             change.ended, change.answer = call.ended, "done" if is_answered(call) else "unknown"
         if is_answered(call):
