@@ -6,11 +6,12 @@ import signal
 import sys
 import unittest
 from concurrent.futures import ThreadPoolExecutor, wait
+from pathlib import Path
 
 import pika
 from kafka.protocol.metadata import MetadataRequest
 
-from harness import Gateways, main
+from harness import Gateways, main, until
 
 sys.path += [os.path.join(os.path.dirname(os.path.abspath(__file__)), folder) for folder in ("kafka", "mqtt")]
 import kafka_lab  # noqa: E402
@@ -19,6 +20,12 @@ import raw  # noqa: E402
 CLIENTS = 24
 SPARE_THREADS = 4  # libuv starts its pool at the first use
 UNSENT = 8  # the exit code of a node that closes with unacknowledged events
+
+
+def is_stopped(pid):
+    """SIGSTOP takes effect only when the process is scheduled, and a thread may answer a request before that."""
+    states = [path.read_text().rpartition(")")[2].split()[0] for path in Path(f"/proc/{pid}/task").glob("*/stat")]
+    return set(states) == {"T"}
 
 
 class Waiting:
@@ -44,6 +51,7 @@ class Waiting:
         for other in self.cluster.nodes[1:]:
             other.send(signal.SIGSTOP)
             self.addCleanup(other.send, signal.SIGCONT)
+            until(lambda: is_stopped(other.pid), "the other node has stopped")
         with ThreadPoolExecutor(CLIENTS) as clients:
             pending = [clients.submit(request) for request in requests]
             samples = []
