@@ -130,6 +130,8 @@ void Sponsor::send_former_members(const TopicState& topic, const LinkInfo& leaf)
   const TopicRecord* record = topic.replication ? nullptr : peer_.directory.find(topic.tag);
   if (!record) return;
   wire::LeafFormerMembers message{topic.tag};
+  // Other peers fill the record. Each contact and each farewell names at most two runs.
+  static_assert(decltype(message.processes)::capacity >= 4 * contacts_max);
   for (const auto& [id, incarnation] : named_members(*record))
     if (const MemberRecord* member = topic.members().find(id);
         id != leaf.peer && (!member || member->incarnation != incarnation))
