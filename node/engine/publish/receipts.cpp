@@ -6,6 +6,15 @@
 #include <algorithm>
 
 namespace boato {
+namespace {
+
+OrderedNotice part_after(OrderedNotice run, Seq seq) {
+  if (!run.refused) run.number += next(seq).raw() - run.first.raw();
+  run.first = next(seq);
+  return run;
+}
+
+}  // namespace
 
 void SeqSet::add(Seq first, Seq last) {
   std::uint64_t a = first.raw(), b = last.raw();
@@ -42,8 +51,17 @@ void PlaceBook::add(const OrderedNotice& ordered) {
   if (ordered.last <= forgotten_) return;
   auto at = runs_.end();
   while (at != runs_.begin() && std::prev(at)->first > ordered.first) --at;
-  if (at != runs_.begin() && std::prev(at)->last >= ordered.first)
-    return;  // told again; the first word stands
+  // The first number of an event stands. A new generation can number it again, in one run with later events.
+  if (at != runs_.begin() && std::prev(at)->last >= ordered.first) {
+    if (std::prev(at)->last < ordered.last) add(part_after(ordered, std::prev(at)->last));
+    return;
+  }
+  if (at != runs_.end() && at->first <= ordered.last) {
+    OrderedNotice head = ordered;
+    head.last = Seq{at->first.raw() - 1};
+    add(head);
+    return add(part_after(ordered, head.last));
+  }
   if (at == runs_.end() && !runs_.empty()) {
     OrderedNotice& last = runs_.back();
     const std::uint64_t count = last.last.raw() - last.first.raw() + 1;
