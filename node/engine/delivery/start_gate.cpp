@@ -267,7 +267,11 @@ void StartGate::judge_skipped() {
 }
 
 bool StartGate::take_gap(Time now) {
-  if (evidence_ && evidence_->is_complete) judge_skipped();
+  if (evidence_ && evidence_->is_complete) {
+    // A gap that is older than the replicas' answers does not cover the events that they cannot date.
+    if (has_replicas_ && judged_revision_ != evidence_->revision && gap_told_at_ < now) gap_told_at_ = never;
+    judge_skipped();
+  }
   const bool is_first = std::exchange(owes_gap_, false) && gap_told_at_ == never;
   if (!is_first && now < next_gap_at_) return false;
   gap_told_at_ = now;

@@ -116,7 +116,9 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
       break;
     case Kind::ended:
       dispatcher_.forget(notice.topic);
-      if (route) subscriptions_.remove_route(notice.topic);
+      if (!route) break;
+      starts_.on_topic_closed(*route);
+      subscriptions_.remove_route(notice.topic);
       break;
     case Kind::streams_full:
       if (!route) break;
@@ -147,6 +149,7 @@ void LocalTopics::on_notice(Time now, const TopicNotice& notice) {
         log_conflict(now, *route, notice);
         if (const std::uint64_t discarded = handles_.remove(notice.topic, notice.text))
           drops_.add(DropReason::topic_closed, *route->name, common_.id, discarded);
+        starts_.on_topic_closed(*route);
         opener_.on_topic_closed(now, *route, notice.text);
       } else {
         // A topic in a domain has no route of its own.

@@ -84,6 +84,11 @@ std::vector<PeerId> StartSurvey::witnesses_of(const TopicRecord& record, const S
 }
 
 bool StartSurvey::advance(Time now, const Key& key, Survey& survey, const TopicRecord& record) {
+  // A witness that has become a replica since its answer has not spoken as one.
+  if (std::exchange(survey.configuration, record.configuration()) != record.configuration()) {
+    survey.witnesses.clear();
+    survey.quorum_at = never;
+  }
   std::size_t replicas = 0, silent = 0;
   const bool dials = now - survey.began_at < survey_members_link_within;
   for (const PeerId& peer : witnesses_of(record, *survey.evidence, dials)) {

@@ -54,6 +54,7 @@ class StartSurvey {
     Time began_at{};
     std::map<PeerId, Witness> witnesses{};
     Time quorum_at = never;
+    std::uint64_t configuration = 0;  // of the replicas among the witnesses
   };
   using Key = std::pair<TopicTag, Time>;
   // The part of a question that its answer repeats.

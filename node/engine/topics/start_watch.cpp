@@ -47,6 +47,22 @@ void StartWatch::on_topic_moved(const SubscriptionTable::Route& route) {
   each_gate(route, [&](StartGate& gate) { gate.reset(*record); });
 }
 
+// A declaration can revive the topic under the same tag, with a contract that the gates do not know.
+void StartWatch::on_topic_closed(const SubscriptionTable::Route& route) {
+  survey_.cancel(route.tag);
+  for (const auto& subscriber : route.subscribers) {
+    Feed& feed = *subscriber.feed;
+    if (!feed.start) continue;
+    if (const auto gate = feed.start->gates.extract(route.tag)) abandon(feed, gate.mapped());
+  }
+}
+
+void StartWatch::abandon(Feed& feed, const StartGate& gate) {
+  if (gate.holds_items() || gate.next_gap_at() != never)
+    dispatcher_.tell_unknown_gap(feed, feed.subscription().pattern(), feed.start->called_on(),
+                                 to_string(LossCause::late_start));
+}
+
 void StartWatch::on_renumbered(const SubscriptionTable::Route& route) {
   each_gate(route, [](StartGate& gate) { gate.on_renumbered(); });
 }
@@ -80,9 +96,7 @@ bool StartWatch::serve(Time now, Feed& feed) {
   bool waits = false;
   std::erase_if(feed.start->gates, [&](const auto& entry) {
     if (subscriptions_.find_route(entry.first) && core_.directory().find(entry.first)) return false;
-    if (entry.second.holds_items() || entry.second.next_gap_at() != never)
-      dispatcher_.tell_unknown_gap(feed, feed.subscription().pattern(), feed.start->called_on(),
-                                   to_string(LossCause::late_start));
+    abandon(feed, entry.second);
     return true;
   });
   for (auto& [tag, gate] : feed.start->gates) {

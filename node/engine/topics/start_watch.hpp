@@ -21,6 +21,8 @@ class StartWatch {
   void forget(Feed& feed);
   // The topic has another contract.
   void on_topic_moved(const SubscriptionTable::Route& route);
+  // Call it before the route is removed.
+  void on_topic_closed(const SubscriptionTable::Route& route);
   bool on_message(Time now, const DirectMessage& message) { return survey_.on_message(now, message); }
 
   static void on_renumbered(const SubscriptionTable::Route& route);
@@ -33,6 +35,8 @@ class StartWatch {
   // True: a gate of the feed still waits for evidence, or owes a gap.
   bool serve(Time now, Feed& feed);
   void serve_gate(Time now, Feed& feed, TopicTag tag, StartGate& gate);
+  // Reports the items that a gate still holds when it goes.
+  void abandon(Feed& feed, const StartGate& gate);
   void review_contact(Time now);
   // True: the feed needs no gate any more.
   bool review(Time now, Feed& feed);
