@@ -300,7 +300,10 @@ bool CatchUp::store(Time now, const LinkInfo& from, const EventRef& body, bool i
   // Repair has got the batch first if it is being written.
   if (is_value || is_missing || stored(stream).in_hands(events)) note_served(now, stream);
   if (!is_value) {
-    if (is_missing) context_.log.keep(now, stream, *batch, body, context_.journal, fx);
+    if (is_missing) {
+      context_.log.keep(now, stream, *batch, body, context_.journal, fx);
+      context_.log.note_copied(now, stream, events);
+    }
   } else if (!context_.journal.has_room()) {
     request_.reset();  // The rest of the answer must not pass this value.
     due_ = now;

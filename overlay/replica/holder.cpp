@@ -32,6 +32,7 @@ void Holder::recover(const StoredStream& stored) {
   kept.listed_at = stored.listed_at;
   kept.stored.skip(std::max(stored.floor, stored.upto));
   for (const SeqRange& run : stored.above) kept.stored.account(run, fresh_);
+  kept.recovered = kept.stored.highest();
   if (kept.expired()) ++recovered_expired_;
   rise(kept);
 }

@@ -62,6 +62,10 @@ class Holder {
 
   // What the store held when the process began.
   void recover(const StoredStream& stream);
+  // These events of a kept stream have come from another replica, without passing the cache.
+  void note_copied(Time now, StreamTag tag, SeqRange events) {
+    kept_.find(tag)->copied.add({events.first, events.last, now, now});
+  }
 
   // Whether a batch of this stream is neither on disk nor on its way there.
   [[nodiscard]] bool lacks(StreamTag tag, SeqRange range) const;

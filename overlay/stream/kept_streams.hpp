@@ -5,6 +5,7 @@
 
 #include "overlay/base/ring.hpp"
 #include "overlay/effects/ended.hpp"
+#include "overlay/stream/arrival_spans.hpp"
 #include "overlay/stream/stream.hpp"
 #include "overlay/wire/condition.hpp"
 
@@ -40,6 +41,8 @@ struct KeptStream {
   std::vector<SeqRange> damaged{};  // `stored` includes these events too, but the store cannot read them.
   Seq destroyed_upto{};             // No other replica can supply the damaged events up to here.
   Seq listed{};                     // The list of ended streams names the stream up to here.
+  Seq recovered{};                  // An earlier process has stored the events up to here.
+  ArrivalSpans copied{};            // The events that came from other replicas without passing the cache.
   ListPosition listed_at = 0;
   bool is_loading = false;  // The store may have more of the stream than `stored` says.
 

@@ -11,8 +11,18 @@
 namespace boato {
 namespace {
 
-// The cache knows of every batch that this replica has got since then. A restart hides when its store was
-// written.
+const KeptStream* kept_of(const TopicState& topic, StreamIndex index) {
+  return topic.replica() ? topic.replication->holder->kept().find(topic.streams[index].tag()) : nullptr;
+}
+
+// Whatever this peer has of the topic, it has got it in this process.
+bool has_begun_empty(const TopicState& topic) {
+  const KeptStreams& kept = topic.replication->holder->kept();
+  return kept.list.end == 0 &&
+         std::ranges::all_of(kept.all(), [](const KeptStream& stream) { return stream.recovered == Seq{}; });
+}
+
+// The cache knows of every batch that this peer has got since then.
 bool has_all_arrivals_since(const PeerContext& peer, const TopicState& topic, Time moment) {
   const Time began = topic.replica() && topic.on_disk() ? peer.started : topic.opening.at;
   return began <= moment && peer.cache.has_all_since(moment, topic.slot);
@@ -23,9 +33,11 @@ bool is_newcomer(const TopicState& topic, Time moment) {
   return topic.replica() && topic.replication->copied_at > moment;
 }
 
-// Calls f(const ArrivalSpan&) for the cached batches of the stream, and for those that have left the cache.
+// Calls f(const ArrivalSpan&) for the cached batches of the stream, and for those that have left or bypassed
+// the cache. A batch that was read from the store again has several arrivals.
 template <class F>
 void each_arrival(const PeerContext& peer, const TopicState& topic, StreamIndex index, const F& f) {
+  if (const KeptStream* kept = kept_of(topic, index)) std::ranges::for_each(kept->copied.all(), f);
   std::ranges::for_each(peer.cache.earlier_arrivals(topic.slot, index), f);
   peer.cache.each(topic.slot, index, {Seq{1}, topic.streams[index].highest()}, [&](const CachedBatch& batch) {
     f(ArrivalSpan{batch.first, batch.last, batch.at, batch.at});
@@ -33,13 +45,15 @@ void each_arrival(const PeerContext& peer, const TopicState& topic, StreamIndex 
   });
 }
 
-// A batch that has come by repair may have been stored long before, in this replica's store or in that of a
-// replica whose place it has taken.
+// A replica in memory keeps no trace of what it has had before a restart, or has taken over from another one.
+// Any batch that has come by repair may then be old.
 Seq highest_repaired(const PeerContext& peer, const TopicState& topic, StreamIndex index, Time moment) {
   const Stream& stream = topic.streams[index];
-  if (!topic.replica() || stream.tag() == topic.multicast.own_tag() ||
-      (topic.replication->number == 1 && peer.started <= moment))
-    return {};
+  if (!topic.replica() || topic.on_disk() || stream.tag() == topic.multicast.own_tag()) return {};
+  const TopicRecord* record = peer.directory.find(topic.tag);
+  const bool has_restarted =
+      peer.started > moment && (!record || record->predates(peer.self.id, peer.self.incarnation));
+  if (topic.replication->number == 1 && !has_restarted) return {};
   Seq highest;
   peer.cache.each(topic.slot, index, {Seq{1}, stream.highest()}, [&](const CachedBatch& batch) {
     if (batch.hops == 0) highest = batch.last;
@@ -64,25 +78,32 @@ PastPosition position_at(const PeerContext& peer, const TopicState& topic, Strea
   const bool gets_all = topic.replica() || stream.tag() == topic.multicast.own_tag();
   const Seq most = std::max({came_before, undated, gets_all || !stream.sparse() ? before_later : Seq{}});
   const bool is_exact = gets_all && undated == Seq{} && has_all_arrivals_since(peer, topic, moment);
-  return {stream.tag(), is_exact ? most : came_before,
-          std::max(most, highest_repaired(peer, topic, index, moment))};
+  // The events of an earlier process have no date but this one's start, although a reader may have needed
+  // them in the cache since.
+  const KeptStream* kept = kept_of(topic, index);
+  const Seq recovered = kept ? kept->recovered : Seq{};
+  return {stream.tag(), std::max(is_exact ? most : came_before, peer.started <= moment ? recovered : Seq{}),
+          std::max({most, recovered, highest_repaired(peer, topic, index, moment)})};
 }
 
 // Each committed event that has arrived since then has taken one number.
 std::optional<std::uint64_t> number_at(const PeerContext& peer, const TopicState& topic, Time moment) {
-  if (!topic.replica() || !topic.voter() || is_newcomer(topic, moment) ||
-      (topic.streams.last_change() >= moment && !has_all_arrivals_since(peer, topic, moment)))
-    return std::nullopt;
+  if (!topic.replica() || !topic.voter() || is_newcomer(topic, moment)) return std::nullopt;
+  const bool has_all_arrivals =
+      has_all_arrivals_since(peer, topic, moment) ||
+      (topic.on_disk() && has_begun_empty(topic) && peer.cache.has_all_since(peer.started, topic.slot));
+  if (topic.streams.last_change() >= moment && !has_all_arrivals) return std::nullopt;
   std::uint64_t later = 0;
   bool is_exact = true;
   topic.streams.each([&](StreamIndex index, const Stream& stream) {
     if (topic.streams.last_change(index) < moment) return;
     const Seq decided = topic.voter()->log().decided(stream.key());
-    each_arrival(peer, topic, index, [&](const ArrivalSpan& span) {
-      is_exact = is_exact && (span.to < moment || span.from >= moment);
-      if (span.from >= moment && decided >= span.first)
-        later += SeqRange{span.first, std::min(span.last, decided)}.count();
-    });
+    const PastPosition position = position_at(peer, topic, index, moment);
+    Seq arrived;
+    each_arrival(peer, topic, index,
+                 [&](const ArrivalSpan& span) { arrived = std::max(arrived, span.last); });
+    is_exact = is_exact && position.least == position.most;
+    later += std::max(std::min(arrived, decided), position.most).raw() - position.most.raw();
   });
   // An entry whose payload has not arrived yet has no date.
   const OrderLog& log = topic.voter()->log();

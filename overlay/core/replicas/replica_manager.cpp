@@ -332,11 +332,13 @@ void ReplicaManager::advance_state_transfer(Time now, TopicState& topic) {
   if (transfer.number() != r.number || (r.is_whole() ? transfer.lacks_witnesses() : !transfer.done())) return;
   r.catch_up->set_former_replicas({});
   if (std::exchange(r.whole, r.number) == r.number) return topic.history_server->transfer.reset();
-  if (std::exchange(r.is_unfilled, false) || r.lost) r.copied_at = now;
+  const TopicRecord* record = peer_.directory.find(topic.tag);
+  const bool has_joined = record && !record->changes.empty() && !record->former().has(peer_.self.id);
+  if (std::exchange(r.is_unfilled, false) || r.lost || has_joined) r.copied_at = now;
   if (std::exchange(r.lost, false)) resume_acknowledging(topic);
   if (topic.ended) topics_.schedule_sequencer(topic);
   topic.history_server->transfer.reset();
-  save_record(topic, peer_.directory.find(topic.tag));
+  save_record(topic, record);
 }
 
 void ReplicaManager::on(const LinkInfo& from, const wire::Held& message) {
