@@ -20,6 +20,12 @@ Duration stay_of(const TopicState& topic) {
   return std::max(wire::retention_in_caches(topic.contract()), 3 * orphan_check_every);
 }
 
+// A wrong clock only costs a repair, or causes a gap.
+bool seems_new(const TopicRecord& record, std::uint64_t wall_us) {
+  constexpr Duration new_for = std::chrono::seconds{5};
+  return std::chrono::abs(Duration{static_cast<Duration::rep>(wall_us - record.created_us)}) < new_for;
+}
+
 std::vector<StreamTag> streams_numbered_in(const wire::BatchView& announcements) {
   std::vector<StreamTag> streams;
   wire::EventCursor events{announcements.events};
@@ -51,6 +57,11 @@ void Sponsor::on(Time now, const LinkInfo& from, const wire::LeafJoin& message, 
     if (!topic || !topic->leaves || !topic->leaves->all.contains(from.peer)) return;
     std::uint8_t& wishes = topic->leaves->all[from.peer].wishes;
     const bool widens = (message.wishes & ~wishes & wire::leaf_sees_leaves) != 0;
+    // A replica has named the leaf's start positions. It may lack streams that this parent had before.
+    if (topic->replication && (wishes & ~message.wishes & wire::leaf_wants_history) != 0) {
+      wishes |= wire::leaf_resumes;
+      topic->multicast.feeder().on_lag_ended(from.id);
+    }
     wishes = static_cast<std::uint8_t>(message.wishes | (wishes & wire::leaf_resumes));
     if (widens && !topic->leaves->waiting.contains(from.peer)) send_roster(*topic, from.id, wishes);
     return;
@@ -63,7 +74,10 @@ void Sponsor::on(Time now, const LinkInfo& from, const wire::LeafJoin& message, 
   TopicState* topic = can_serve ? manager_.ensure_open(now, *record, from.peer) : nullptr;
   if (!topic) return refuse(now, from.id, *record);
   if (!topic->leaves) {
-    if ((message.wishes & wire::leaf_wants_history) != 0 && !topic->wants_events() && !topic->replication)
+    // In a new topic, a leaf whose pattern is owed the first events may be the next to join.
+    const bool needs_history =
+        (message.wishes & wire::leaf_wants_history) != 0 || seems_new(*record, peer_.self.wall_us(now));
+    if (needs_history && !topic->wants_events() && !topic->replication)
       topic->multicast.want_history(true, now);
     take_on(now, *topic);
   }

@@ -64,7 +64,10 @@ void Uplink::sweep(Time now) {
 std::uint8_t Uplink::wishes_of(const TopicState& topic) {
   const bool sees_leaves =
       topic.sponsor.wants_leaves || is_group_topic(topic.name) || topic.name.starts_with(request_topics);
+  const bool asks_replicas =
+      topic.replication && topic.multicast.wants_history() && !topic.multicast.started();
   return static_cast<std::uint8_t>((topic.uses.named() ? wire::leaf_names_topic : 0) |
+                                   (asks_replicas ? wire::leaf_wants_history : 0) |
                                    (sees_leaves ? wire::leaf_sees_leaves : 0));
 }
 

@@ -173,10 +173,15 @@ void FrontierSync::on(Time now, const LinkInfo& from, const wire::Mesh& message,
 // A frontier costs ten bytes and a comparison costs a round trip, so a few frontiers are simply sent.
 void FrontierSync::on_new_receiver(Time now, LinkId link, Effects& fx) {
   if (!context_.reliable) return;
-  if (context_.streams.size() <= context_.config.frontiers_uncompared)
+  const bool has_few_streams = context_.streams.size() <= context_.config.frontiers_uncompared;
+  if (!mesh_.has(link)) {
+    // A publisher that has seen no receiver is the only holder of its events, and its mesh may have none.
+    if (has_few_streams && !context_.replicas && !participation_.receiving()) mesh_.tell_all(link, fx);
+  } else if (has_few_streams) {
     mesh_.on_interest(now, link);
-  else if (mesh_.has(link))
+  } else {
     compare(now, link, fx);
+  }
 }
 
 void FrontierSync::on_lag_ended(Time now, LinkId link, Effects& fx) {

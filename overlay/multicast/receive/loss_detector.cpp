@@ -8,6 +8,15 @@
 #include <vector>
 
 namespace boato {
+namespace {
+
+// A publisher announces its frontier only once. A member that is owed every cached event therefore does not
+// wait for its start positions.
+bool repairs_claims(const MulticastContext& context, const Participation& participation) {
+  return participation.started() || (participation.wants_history() && !context.replicas);
+}
+
+}  // namespace
 
 void LossDetector::on(Time now, const LinkInfo& from, const wire::Have& have, Effects& fx) {
   if (!well_formed_have(have.streams)) return refuse_malformed(context_, from, fx);
@@ -121,7 +130,7 @@ void LossDetector::on_known_stream(Time now, const LinkInfo& from, StreamIndex i
   const Stream& stream = context_.streams[index];
   mesh_.knows(from.id, index, frontier);
   if (stream.sparse()) voucher_.hear(now, index, highest);
-  if (receives_subset(context_, index) || !participation_.started() || highest == Seq{} ||
+  if (receives_subset(context_, index) || !repairs_claims(context_, participation_) || highest == Seq{} ||
       stream.accounted(SeqRange{Seq{1}, highest}))
     return;
   if (is_replica(from.peer) || from.is_parent || stream.key().publisher == from.peer)
@@ -131,7 +140,8 @@ void LossDetector::on_known_stream(Time now, const LinkInfo& from, StreamIndex i
 }
 
 bool LossDetector::on_unknown_stream(const LinkInfo& from, StreamTag tag, Seq highest) {
-  if (!participation_.started() || highest == Seq{} || !context_.streams.hear(tag, highest)) return false;
+  if (!repairs_claims(context_, participation_) || highest == Seq{} || !context_.streams.hear(tag, highest))
+    return false;
   Hearsay& hearsay = context_.streams.find_heard(tag)->hearsay;
   hearsay.claim(ring_place(from.peer), highest);
   if (is_replica(from.peer) || from.is_parent ||
