@@ -317,11 +317,12 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
   if (worst == Merge::forged) {
     fx.refuse(DropReason::forged, from.id, from.peer, m.topic);
   }
-  // A leaf compares no directories. It may be the last peer that knows an older declaration.
+  // A leaf compares no directories. It may be the last peer that knows an older declaration, or a removal.
   if (const TopicRecord* record = from.is_parent && whole ? at(m.topic) : nullptr) {
     std::vector<std::byte> own;
     append_founding(*record, own);
-    if (std::ranges::search(m.statements, own).empty()) {
+    const auto lacks = [&](Bytes statement) { return std::ranges::search(m.statements, statement).empty(); };
+    if (lacks(own) || (!record->alive() && lacks(record->tombstone))) {
       own.clear();
       append_stored(*record, own);
       push(now, std::span{&from.id, 1}, Flow::control, *record, own, fx);

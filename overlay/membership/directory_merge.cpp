@@ -66,7 +66,7 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   // Replicas sign their configurations for one genesis, so they must hear of another one in any case.
   const bool affects_users = known->contract != fresh->contract || !fresh->replicas.empty() ||
                              known->later_contract || fresh->later_contract;
-  const bool was_alive = known->alive();
+  const bool was_alive = known->alive(), becomes_declared = known->implicit && !fresh->implicit;
   --count_of(known->creator);
   ++count_of(fresh->creator);
   // The removal, the contacts and the extensions of a replaced declaration belong to another overlay.
@@ -85,6 +85,9 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   *known = std::move(*fresh);
   if (known->alive() && !was_alive) tell(topic, DirectoryChange::Kind::added);
   if (known->alive() && was_alive && affects_users) tell(topic, DirectoryChange::Kind::conflict_lost);
+  // Leaves get only the records that have a change.
+  if (known->alive() && was_alive && !affects_users && becomes_declared)
+    tell(topic, DirectoryChange::Kind::updated);
   return Merge::changed;
 }
 

@@ -31,19 +31,19 @@ void FormerPositions::note(const TopicState& topic) {
 // Where voters decide, every event gets a number, and is delivered with it.
 void FormerPositions::resume(Time now, TopicState& topic, Effects& fx) {
   const auto former = topics_.find(topic.tag);
-  if (former == topics_.end()) return;
-  if (!wire::is_decided(topic.contract()))
-    for (const auto& [stream, frontier] : former->second)
-      if (const auto index = topic.streams.start_at(now, stream, frontier))
-        topic.delivery.start_at(*index, frontier, fx);
+  if (former == topics_.end() || wire::is_decided(topic.contract())) return;
+  for (const auto& [stream, frontier] : former->second)
+    if (const auto index = topic.streams.start_at(now, stream, frontier))
+      topic.delivery.start_at(*index, frontier, fx);
   forget(topic.tag);
 }
 
-void FormerPositions::forget(TopicTag topic) {
+bool FormerPositions::forget(TopicTag topic) {
   const auto former = topics_.extract(topic);
-  if (!former) return;
+  if (!former) return false;
   streams_ -= former.mapped().size();
   by_age_.erase(std::ranges::find(by_age_, topic));
+  return true;
 }
 
 }  // namespace boato

@@ -23,11 +23,11 @@ class FormerPositions {
   void note(const TopicState& topic);
   // Call it for a topic that has just been opened.
   void resume(Time now, TopicState& topic, Effects& fx);
+  // True: the topic had positions that resume() has not applied, so its events may come again.
+  bool forget(TopicTag topic);
 
  private:
   using Frontiers = std::vector<std::pair<StreamTag, Seq>>;
-
-  void forget(TopicTag topic);
 
   std::map<TopicTag, Frontiers> topics_;
   std::deque<TopicTag> by_age_;

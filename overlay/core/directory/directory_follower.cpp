@@ -106,7 +106,9 @@ void DirectoryFollower::close_successor(Time now, const TopicRecord& record) {
     TopicState* successor = later->life > record.life ? topics_.edit(later->tag) : nullptr;
     if (!successor) continue;
     peer_.fx.tell({TopicNotice::Kind::refused, successor->tag, record.creator, 0, reason_of_move(record)});
-    manager_.stream_ends().note(now, record.tag, successor->own_stream.last());
+    // A publisher that has already opened the earlier life has chosen its next number.
+    if (const TopicState* earlier = topics_.find(record.tag); !earlier || !earlier->uses.publishes())
+      manager_.stream_ends().note(now, record.tag, successor->own_stream.last());
     manager_.destroy(now, *successor);
   }
 }
@@ -118,6 +120,10 @@ void DirectoryFollower::on_removed(Time now, TopicTag tag) {
   peer_.fx.tell(
       {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "the topic") + " was removed"});
   if (topic) manager_.destroy(now, *topic);
+  // The remover may not have known of a later life, which patterns have left for this one.
+  const TopicRecord* removed = peer_.directory.find_removed(tag);
+  if (const TopicRecord* successor = removed ? peer_.directory.find(removed->name) : nullptr)
+    manager_.on_new_record(now, *successor);
 }
 
 }  // namespace boato

@@ -93,8 +93,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   if (old.replica()) replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
   peer_.fx.tell({TopicNotice::Kind::moved, winner.tag, winner.creator, implicit ? 1U : 0U,
-                 implicit ? winner.name + " was declared: its new contract applies from here on"
-                          : reason_of_move(winner)});
+                 implicit ? reason_of_declaration(winner) : reason_of_move(winner)});
   // The subscribers have missed what was published in the other topic while they were in this one.
   if (!implicit && snapshot.uses.delivers())
     UnknownLoss{LossCause::other_declaration, winner.tag, peer_.self.wall_us(opened), {}, winner.creator}

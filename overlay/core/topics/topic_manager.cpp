@@ -17,6 +17,10 @@ constexpr std::size_t closed_contexts_max = 256;
 
 }  // namespace
 
+std::string reason_of_declaration(const TopicRecord& declared) {
+  return declared.name + " was declared: its new contract applies from here on";
+}
+
 bool TopicManager::is_supported(const Contract& c) {
   const std::size_t voters = std::min<std::size_t>(c.replicas - (c.replicas + 1) % 2, wire::voters_max);
   return DeliveryQueue::offers(c.order) &&
@@ -130,7 +134,8 @@ void TopicManager::start_own_stream_after(Time now, TopicState& topic, Seq last)
 
 void TopicManager::destroy(Time now, TopicState& topic) {
   stream_ends_.note(now, topic.tag, topic.own_stream.last());
-  if (!peer_.directory.find(topic.tag)) former_positions_.note(topic);
+  if (const TopicRecord* record = peer_.directory.find(topic.name); !record || record->tag != topic.tag)
+    former_positions_.note(topic);
   if (topic.ordering) channels_.close(topic);
   if (topic.role.joined()) rosters_.leave(now, topic);
   if (auto heads = topic.delivery.take_heads(); heads && !heads->empty()) {
@@ -314,6 +319,9 @@ void TopicManager::match_patterns(Time now, const TopicRecord& named, std::optio
   if (!topic->uses.matched() || &named != carrier)
     peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});
   if (topic->uses.matched()) return update_orders(*topic);
+  if (former_positions_.forget(topic->tag))
+    peer_.fx.tell(
+        {TopicNotice::Kind::moved, topic->tag, carrier->creator, 1, reason_of_declaration(*carrier)});
   if (match.owed_since != never && !topic->wants_events()) {
     topic->multicast.want_history(true, match.owed_since);
     absences_.on_matched(now, *topic, match.owed_since);

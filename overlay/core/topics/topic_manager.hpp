@@ -20,6 +20,9 @@
 
 namespace boato {
 
+// What the users of an implicit topic are told when a declaration replaces it.
+[[nodiscard]] std::string reason_of_declaration(const TopicRecord& declared);
+
 class TopicManager {
  public:
   TopicManager(PeerContext& peer, TopicTable& topics, ReplicaStorage& storage, ReplicaManager& replicas,
