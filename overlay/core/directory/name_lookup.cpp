@@ -15,6 +15,14 @@ bool has_lost_all_nodes(const PeerContext& peer) {
   return peer.reach.has_met_a_peer() && std::ranges::none_of(peer.links.all(), is_node);
 }
 
+// A node that still waits for its admission may have compared its directory only with other newcomers.
+bool needs_admitted_witness(const PeerContext& peer) {
+  const NodeEntry* own = peer.nodes.find(peer.self.id);
+  const auto is_admitted = [](const auto& entry) { return entry.second.up() && entry.second.seniority > 0; };
+  return own && own->is_storage_node() && own->seniority == 0 &&
+         std::ranges::any_of(peer.nodes.all(), is_admitted);
+}
+
 bool has_genesis(Bytes statements) {
   for (wire::StatementView statement; !statements.empty() && wire::parse_statement(statements, statement);
        statements = statements.subspan(statement.whole.size()))
@@ -85,6 +93,11 @@ LookupState NameLookup::poll(Time now, std::string_view name) {
     lookup.until = std::max(lookup.until, now);
     return LookupState::pending;
   }
+  // The admission or the failure of the other nodes ends this wait.
+  if (!lookup.has_admitted_answer && !lookup.is_blind && needs_admitted_witness(peer_)) {
+    if (now >= lookup.until) lookup = start(now, name);
+    return LookupState::pending;
+  }
   if (lookup.answers == 0 || !lookup.missing.empty()) {
     Lookup again = start(now, name);
     const bool has_asked = !again.unanswered.empty();
@@ -141,6 +154,8 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
   if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
   ++at->second.answers;
+  if (const NodeEntry* node = peer_.nodes.find(from.peer); node && node->seniority > 0)
+    at->second.has_admitted_answer = true;
   at->second.blind_answers += (from.flags & wire::flag_guest) != 0 || from.peer_reach != 0 ? 1 : 0;
   const auto lives = peer_.directory.lives(at->first);
   wire::TopicNames names;

@@ -41,8 +41,9 @@ class NameLookup {
     std::vector<TopicTag> records{};  // that the answers have named
     std::vector<TopicTag> missing{};  // of those, the ones that this peer has never received
     std::size_t answers = 0;
-    std::size_t blind_answers = 0;  // of those, the ones from guests and from peers that are out of touch
-    bool is_blind = false;          // This peer is out of touch.
+    std::size_t blind_answers = 0;     // of those, the ones from guests and from peers that are out of touch
+    bool is_blind = false;             // This peer is out of touch.
+    bool has_admitted_answer = false;  // An admitted storage node has answered.
   };
 
   [[nodiscard]] Lookup start(Time now, std::string_view name);

@@ -76,6 +76,7 @@ void Fleet::on(Time now, const LinkInfo& from, const wire::VoteReply& message) {
 // The source has sent an older entry if the merge has changed this node's own, so it gets the result too.
 void Fleet::finish_step(Time now, LinkId source) {
   if (peer_.self.is_leaf()) gossip_.fetch_if_wanted(now);
+  if (changes_.awaits_directory()) changes_.advance(now);
   for (std::set<PeerId> changed; !(changed = peer_.nodes.take_changed()).empty(); source = {}) {
     const LinkInfo* link = peer_.links.find(source);
     const NodeEntry* sender = link ? peer_.nodes.find(link->peer) : nullptr;

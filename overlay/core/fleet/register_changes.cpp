@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::size_t nodes_for_full_replication = 3;
 constexpr Duration stop_delay_max = std::chrono::seconds{2};
+constexpr Duration directory_checked_within = std::chrono::seconds{30};
 
 }  // namespace
 
@@ -33,6 +34,7 @@ void RegisterChanges::advance(Time now) {
   for (const auto& [id, other] : peer_.nodes.all())
     if (founds && other.stores && (other.up() || (other.down() && !node->is_founder()))) asked.push_back(id);
   if (founds ? std::ranges::all_of(asked, agrees) : electorate.has_majority(agrees)) {
+    if (node->id == peer_.self.id && !founds && !has_directory(now)) return;
     change_.reset();
     if (node->id == peer_.self.id) return own_.admit(now);
     return peer_.nodes.remark(now, *node, wire::NodeVerdict::forgotten);
@@ -42,6 +44,24 @@ void RegisterChanges::advance(Time now) {
   std::vector<std::byte> entry;
   node->append_statements(entry);
   change_->round.ask(now, peer_, asked, {0, wire::VoteStep::store_node, {}, change_->electorate, 0, entry});
+}
+
+// Admitted nodes can form a majority without the older ones, and would then deny the topics that they lack.
+bool RegisterChanges::has_directory(Time now) {
+  const auto is_admitted = [&](const auto& entry) {
+    return entry.first != peer_.self.id && entry.second.is_storage_node() && entry.second.seniority > 0;
+  };
+  if (std::ranges::none_of(peer_.nodes.all(), is_admitted)) return true;
+  change_->agreed_at = std::min(change_->agreed_at, now);
+  // A directory that is full, or refuses a record, never passes the check.
+  if (now - change_->agreed_at >= directory_checked_within) return true;
+  const NodeEntry* oldest = nullptr;
+  for (const auto& [id, node] : peer_.nodes.all())
+    if (id != peer_.self.id && node.seniority > 0 && peer_.links.find(id) &&
+        (!oldest || node.seniority < oldest->seniority))
+      oldest = &node;
+  return oldest && peer_.directory.exchanged() &&
+         peer_.directory.check_against(now, peer_.links.find(oldest->id)->id, peer_.started, peer_.fx);
 }
 
 void RegisterChanges::on(Time now, const LinkInfo& from, const wire::VoteReply& reply) {

@@ -21,6 +21,8 @@ class RegisterChanges {
 
   // Continues the change that is open, or starts the admission.
   void advance(Time now);
+  // Only this node's directory still holds up its admission.
+  [[nodiscard]] bool awaits_directory() const { return change_ && change_->agreed_at != never; }
   // Also looks for a node to forget. Call it every second.
   void sweep(Time now);
   // True while the stop of this node would cost the storage nodes their majority, and a change can prevent
@@ -33,9 +35,11 @@ class RegisterChanges {
     PeerId node;
     std::uint64_t entry = 0, electorate = 0;  // the hashes that the round is about
     VoteRound round{};
+    Time agreed_at = never;  // Then a majority had agreed to this node's admission.
   };
 
   [[nodiscard]] bool is_wanted(const NodeEntry& node) const;
+  [[nodiscard]] bool has_directory(Time now);
   [[nodiscard]] bool has_majority_without_self(Time now) const;
   [[nodiscard]] bool is_oldest_up(Time now) const;
   [[nodiscard]] Duration grace_of(const NodeEntry& node, bool is_majority_thin) const;
