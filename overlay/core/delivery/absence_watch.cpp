@@ -71,7 +71,9 @@ void AbsenceWatch::on_joined_alone(Time now, const TopicState& topic) {
 }
 
 void AbsenceWatch::on_matched(Time now, const TopicState& topic, Time since) {
-  if (!topic.replication) absences_[topic.tag] = {since, now + absence_settles_after, Cause::late};
+  if (topic.replication) return;
+  absences_[topic.tag] = {since, now + absence_settles_after, Cause::late};
+  absences_[topic.tag].began_late = true;
 }
 
 // A guest that is cut off gets no receipts. A member that cannot be dialled may be reached in other ways.
@@ -233,7 +235,10 @@ bool AbsenceWatch::may_have_missed(const TopicState& topic, const Absence& absen
       absence.judge_at - absence_settles_after - absence.since > retention)
     return true;
   if (was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since) return true;
-  if (topic.replication || has_lost(topic, absence, Fate::returned, true)) return false;
+  if (topic.replication) return false;
+  // The witness of a later outage may have joined as late as this peer.
+  if (has_lost(topic, absence, Fate::returned, true))
+    return absence.began_late && had_unseen_member(topic, absence);
   return has_lost(topic, absence, Fate::ended, false) ||
          (absence.may_lack_traces && !has_kept_record(topic, absence)) ||
          (absence.cause != Cause::silence && had_unseen_member(topic, absence));
@@ -268,7 +273,7 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
     return fate != Fate::unknown;
   });
   absence.judge_at = never;
-  absence.may_lack_traces = false;
+  absence.may_lack_traces = absence.began_late = false;
   return absence.lost.empty();
 }
 

@@ -60,6 +60,7 @@ class AbsenceWatch {
     std::set<StreamKey> known{};   // the members that the topic's record had named before
     bool may_lack_traces = false;  // The record may no longer name every member of that time.
     bool is_told_by_parent = false;
+    bool began_late = false;  // It began with the cause `late`, which an outage may have replaced.
   };
   enum class Fate : std::uint8_t { unknown, returned, ended };
 

@@ -39,6 +39,14 @@ std::optional<std::uint64_t> generation_of_present_voters(const TopicState& topi
   return generation;
 }
 
+// The subscriber is owed every event of a topic in memory, and this log is not the one of the first voters.
+bool has_missed_first_log(const PeerContext& peer, const TopicState& topic, std::uint64_t generation) {
+  const TopicRecord* record = peer.directory.find(topic.tag);
+  return record && !topic.on_disk() && topic.uses.delivers() && topic.multicast.wants_history() &&
+         !record->founder_incarnations.empty() &&
+         generation > wire::least_generation(1, std::ranges::max(record->founder_incarnations));
+}
+
 // Start positions omit the last events of a crashed publisher, which no quorum has stored. Such events may be
 // older than the subscription.
 bool follows_uncommitted(TopicState& topic, const LinkTable& links, StreamIndex stream, const StreamKey& key,
@@ -193,6 +201,8 @@ void DeliveryPipeline::begin_generation(TopicState& topic, std::uint64_t generat
                    generation,
                    "too many replicas of " + topic.name +
                        " lost their state: other subscribers may miss the events delivered just before"});
+  if (announced.generation() == 0 && has_missed_first_log(peer_, topic, generation))
+    UnknownLoss{LossCause::other_log, topic.tag, peer_.self.wall_us(topic.opening.at)}.report(peer_.fx);
   announced.begin_generation(generation);
 }
 
@@ -320,6 +330,10 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
 
 void DeliveryPipeline::report_wait(TopicState& topic) {
   const std::vector<PeerId> awaited = topic.awaited_peers();
+  // The register may have reported the end of a node before the roster had its entry.
+  for (const PeerId& id : awaited)
+    if (const NodeEntry* node = peer_.nodes.find(id); node && node->has_ended())
+      topic.multicast.judge().holders().on_ended(id);
   if (!topic.progress.begins_to_wait(!awaited.empty()) || !topic.uses.delivers()) return;
   peer_.fx.tell({TopicNotice::Kind::lagging, topic.tag, awaited.front(), topic.delivery.held().events,
                  "waiting for events that unreachable peers may hold: " + peer_.nodes.names_of(awaited)});

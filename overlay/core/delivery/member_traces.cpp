@@ -23,11 +23,25 @@ bool lists_process(const std::vector<StreamKey>& processes, const StreamKey& pro
 
 void MemberTraces::note_member(const TopicState& topic, const StreamKey& process, Source source) {
   if (topic.replication || process.publisher == peer_.self.id) return;
-  const Noted newest{process, source == Source::roster || was_in_roster(topic, process)};
   std::vector<Noted>& noted = topics_[topic.tag].noted;
+  const auto earlier = std::ranges::find(noted, process, &Noted::process);
+  Noted newest = earlier == noted.end() ? Noted{process} : *earlier;
+  if (source == Source::roster) {
+    const MemberRecord* entry = topic.members().find(process.publisher);
+    newest.was_in_roster = true;
+    newest.only_publishes = entry && entry->interest == Interest::nothing;
+  }
   std::erase_if(noted, [&](const Noted& member) { return member.process == process; });
   if (noted.size() == noted_members_max) noted.erase(noted.begin());
   noted.push_back(newest);
+}
+
+void MemberTraces::note_farewell(const TopicState& topic, const PeerId& member) {
+  const auto traces = topics_.find(topic.tag);
+  const Gone* gone = topic.members().find_gone(member);
+  if (traces == topics_.end() || !gone || (gone->last->flags & wire::flag_leaving) == 0) return;
+  for (Noted& noted : traces->second.noted)
+    if (noted.process == StreamKey{member, gone->last->incarnation}) noted.only_publishes = false;
 }
 
 bool MemberTraces::was_in_roster(const TopicState& topic, const StreamKey& process) const {
@@ -67,8 +81,27 @@ bool MemberTraces::has_met(const TopicState& topic, const Traces& traces, const 
     return true;
   const MemberRecord* entry = topic.multicast.judge().holders().entry_of(process.publisher);
   if (entry && entry->incarnation == process.incarnation) return true;
+  return knows_stream(topic, process);
+}
+
+bool MemberTraces::knows_stream(const TopicState& topic, const StreamKey& process) const {
   const StreamTag stream = peer_.stream_tag(topic.id, process);
   return topic.streams.find(stream) || topic.streams.retired().find(stream);
+}
+
+// Nothing shows that such a publisher had heard of this peer, so it may have given receipts without it.
+bool MemberTraces::take_unheard_publishers(const TopicState& topic, Traces& traces) const {
+  const PossibleHolders& holders = topic.multicast.judge().holders();
+  bool found = false;
+  for (Noted& member : traces.noted) {
+    if (!member.only_publishes) continue;
+    const MemberRecord* entry = holders.entry_of(member.process.publisher);
+    const bool has_restarted = entry && entry->incarnation != member.process.incarnation;
+    if (!has_restarted && !holders.has_ended(member.process.publisher)) continue;
+    member.only_publishes = false;
+    found = found || !knows_stream(topic, member.process);
+  }
+  return found;
 }
 
 // The roster and repair get one interval to bring news of a process.
@@ -76,6 +109,7 @@ std::optional<Time> MemberTraces::review(const TopicState& topic) {
   const auto found = topics_.find(topic.tag);
   if (found == topics_.end() || found->second.since == never) return std::nullopt;
   Traces& traces = found->second;
+  if (take_unheard_publishers(topic, traces)) return traces.since;
   std::vector<StreamKey> known, unmet;
   for (const StreamKey& process : named_in(topic)) {
     const bool is_met = has_met(topic, traces, process);

@@ -23,6 +23,8 @@ class MemberTraces {
 
   enum class Source : std::uint8_t { roster, parents_record };
   void note_member(const TopicState& topic, const StreamKey& process, Source source = Source::roster);
+  // Call it when a member has gone from the roster.
+  void note_farewell(const TopicState& topic, const PeerId& member);
   // The process is among the last ones that this peer has had in its roster.
   [[nodiscard]] bool was_in_roster(const TopicState& topic, const StreamKey& process) const;
   // The members that the topic's record names. A leaf's record names none, so it lists the noted ones.
@@ -40,6 +42,8 @@ class MemberTraces {
   struct Noted {
     StreamKey process;
     bool was_in_roster = false;
+    bool only_publishes =
+        false;  // It is cleared by a farewell, and when the end of the process has been judged.
   };
   struct Traces {
     Time since = never;            // never: this peer has not joined yet.
@@ -49,6 +53,9 @@ class MemberTraces {
   };
 
   [[nodiscard]] bool has_met(const TopicState& topic, const Traces& traces, const StreamKey& process) const;
+  [[nodiscard]] bool knows_stream(const TopicState& topic, const StreamKey& process) const;
+  // True once if a member that only publishes has crashed, and this peer knows none of its events.
+  [[nodiscard]] bool take_unheard_publishers(const TopicState& topic, Traces& traces) const;
 
   const PeerContext& peer_;
   std::map<TopicTag, Traces> topics_;

@@ -299,6 +299,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
         break;
       case RosterChange::Kind::updated: on_member_updated(now, topic, change.peer); break;
       case RosterChange::Kind::left:
+        absences_.traces().note_farewell(topic, change.peer);
         with_channel(topic, [&](TopicState& t) {
           t.multicast.on_member_changed(now, change.peer, fx);
           t.multicast.on_member_left(now, fx);
