@@ -11,11 +11,28 @@
 namespace boato {
 namespace {
 
+bool has_said_farewell(const TopicState& topic, const TopicRecord& record, const PeerId& voter) {
+  return !topic.members().find(voter) &&
+         (std::ranges::count(record.farewells, voter, &TopicContact::peer) > 0 ||
+          std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
+            return gone.last->id == voter && (gone.last->flags & wire::flag_leaving) != 0;
+          }));
+}
+
+// A record in memory can outlast every register that has listed its replica. No node then reports that
+// replica's end, and its farewell is the only evidence.
+bool has_left_unlisted(Time now, const PeerContext& peer, const TopicState& topic, const TopicRecord& record,
+                       const PeerId& replica) {
+  return !topic.on_disk() && peer.self.role != NodeRole::program && !peer.nodes.find(replica) &&
+         !peer.reach.is_out_of_touch(now) && has_said_farewell(topic, record, replica);
+}
+
 bool seems_lost(Time now, const PeerContext& peer, const TopicState& topic, const TopicRecord& record,
                 const PeerId& replica) {
   const Time since = topic.replication->links.vacant_since(replica);
   return (since != never && now - since >= peer.config.replication.succession.replace_after) ||
-         successor_at(peer, replica, record.addresses_of(replica)) || peer.nodes.is_gone(replica);
+         successor_at(peer, replica, record.addresses_of(replica)) || peer.nodes.is_gone(replica) ||
+         has_left_unlisted(now, peer, topic, record, replica);
 }
 
 // The log may name a voter that the topic's record does not name yet.
@@ -36,15 +53,10 @@ void add_departed_voters(Time now, const PeerContext& peer, const TopicState& to
   constexpr Duration restart_within = std::chrono::seconds{15};
   const auto since = topic.voter() ? topic.voter()->view().waits_since : std::nullopt;
   if (!since || now - *since < restart_within) return;
-  for (const PeerId& voter : topic.replication->set.voters()) {
-    if (peer.links.find(voter) || topic.members().find(voter) || std::ranges::count(lost, voter) > 0)
-      continue;
-    const bool has_left = std::ranges::count(record.farewells, voter, &TopicContact::peer) > 0 ||
-                          std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
-                            return gone.last->id == voter && (gone.last->flags & wire::flag_leaving) != 0;
-                          });
-    if (has_left) lost.push_back(voter);
-  }
+  for (const PeerId& voter : topic.replication->set.voters())
+    if (!peer.links.find(voter) && std::ranges::count(lost, voter) == 0 &&
+        has_said_farewell(topic, record, voter))
+      lost.push_back(voter);
 }
 
 }  // namespace
