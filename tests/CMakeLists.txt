@@ -171,8 +171,11 @@ if(BOATO_BUILD_TESTS)
     sim/measures_test.cpp
     sim/reachability_test.cpp
     sim/scenario_test.cpp
+    sim/join_storm_test.cpp
+    sim/life_storm_test.cpp
     sim/name_storm_test.cpp
     sim/restart_storm_test.cpp
+    sim/storm.cpp
     sim/true_absences_test.cpp
     sim/true_answers_test.cpp
     sim/true_starts_test.cpp

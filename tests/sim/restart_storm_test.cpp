@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Nodes stop, crash and start within seconds of each other, around a disk topic with few replicas. A stop
 // hands the replica over, and each new process subscribes at once. Afterwards, the topic must work for all.
-#include "tests/sim/true_answers.hpp"
+#include "tests/sim/storm.hpp"
 
 namespace boato::sim {
 namespace {
@@ -74,10 +74,11 @@ class RestartStorm : public TrueAnswers, public testing::WithParamInterface<int>
   std::vector<std::uint32_t> replicas_;
   int published_ = 0;
 };
-INSTANTIATE_TEST_SUITE_P(Seeds, RestartStorm, testing::Range(1, 61));
+INSTANTIATE_TEST_SUITE_P(Seeds, RestartStorm, testing::ValuesIn(storm_seeds(60)));
 // The announcement that a subscriber needs is in its own store (74, 83), is there from a voter that it does
 // not know yet (94, 300), or is in an unknown stream (1706). A replica gets an old event by repair (1550).
-INSTANTIATE_TEST_SUITE_P(Saved, RestartStorm, testing::Values(74, 83, 94, 300, 1550, 1706));
+// A witness of a subscription's start becomes the replica (1135, 2679).
+INSTANTIATE_TEST_SUITE_P(Saved, RestartStorm, testing::Values(74, 83, 94, 300, 1135, 1550, 1706, 2679));
 
 TEST_P(RestartStorm, LeavesAWorkingTopic) {
   const Contract contract = draw_contract();

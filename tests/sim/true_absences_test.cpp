@@ -210,6 +210,27 @@ TEST_F(TrueAnswers, APatternGetsNoEventAgainWhenADeclarationRevivesARemovedTopic
   EXPECT_THAT(heard.events, ElementsAre("event", "later"));
 }
 
+// The other subscriber has joined as late as the pattern, so it is no witness for the time before.
+TEST_F(TrueAnswers, AnOutageDoesNotHideThatAPatternHasMatchedLate) {
+  const std::uint32_t publisher = site.add_device(false);
+  const Heard& heard = subscribe(0, "+");
+  site.cut_off({0});
+  publish(open(publisher, "t"), "event");
+  site.lifecycle().leave(publisher);
+  site.pass(seconds{1});
+  subscribe(1, "t");
+  site.cut_off({});
+  ASSERT_TRUE(site.await([&] { return heard.is_ready; }));
+  site.pass(seconds{4});
+  site.lifecycle().pause(0);
+  site.pass(seconds{3});
+  site.lifecycle().resume(0);
+  site.pass(minutes{2});
+
+  EXPECT_THAT(heard.events, IsEmpty());
+  EXPECT_THAT(heard.gaps, testing::Contains("absence"));
+}
+
 // The leaf ends before it has sent its earlier events to the new replicas.
 TEST_F(TrueAnswers, AnOutboxDeliversAStreamThatBeganInAnImplicitTopic) {
   const std::uint32_t leaf = site.add_device(true);

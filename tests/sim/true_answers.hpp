@@ -7,6 +7,8 @@
 
 #include <gmock/gmock.h>
 
+#include <variant>
+
 namespace boato::sim {
 
 using std::chrono::milliseconds;
@@ -17,7 +19,18 @@ using testing::IsEmpty;
 
 class TrueAnswers : public testing::Test {
  protected:
+  // An event, without the batch that holds it.
+  struct SeenEvent {
+    std::string topic, text;
+    EventId id;
+    std::uint64_t number = 0;
+  };
+  struct Seen {
+    Time at;
+    std::variant<SeenEvent, Gap, Status> item;
+  };
   struct Heard {
+    std::vector<Seen> items;
     std::vector<std::string> events, gaps, waits;
     std::optional<std::size_t> history;  // the number of events before the status `live`
     std::vector<std::uint64_t> numbers;  // since the last status `topic_refused`
@@ -84,12 +97,16 @@ class TrueAnswers : public testing::Test {
       if (const auto* event = std::get_if<Event>(&item)) {
         heard.events.emplace_back(event->text());
         heard.numbers.push_back(event->number());
+        heard.items.push_back({site.now(), SeenEvent{std::string{event->topic()}, heard.events.back(),
+                                                     event->id(), event->number()}});
       }
       if (const auto* gap = std::get_if<Gap>(&item)) {
         heard.gaps.push_back(gap->cause);
         heard.last_gap_at[gap->topic] = site.now();
+        heard.items.push_back({site.now(), *gap});
       }
       const auto* status = std::get_if<Status>(&item);
+      if (status) heard.items.push_back({site.now(), *status});
       if (status && status->kind == Status::Kind::ready) heard.is_ready = true;
       if (status && status->kind == Status::Kind::lagging) heard.waits.push_back(status->detail);
       if (status && status->kind == Status::Kind::topic_refused) heard.numbers.clear();

@@ -1,0 +1,199 @@
+// SPDX-License-Identifier: Apache-2.0
+// The fixture of the tests in which nodes, a guest and two leaves stop, start and lose touch within seconds
+// of each other, while they publish and subscribe.
+#pragma once
+
+#include "overlay/base/text.hpp"
+#include "tests/sim/true_answers.hpp"
+
+#include <array>
+
+namespace boato::sim {
+
+// A seed above this one takes eight times as many steps in a second, and also suspends peers.
+inline constexpr int hurried_seeds = 100'000;
+
+// The first `count` seeds above `after`. For a campaign, BOATO_STORM_SEEDS gives another count.
+std::vector<int> storm_seeds(int count, int after = 0);
+
+class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
+ protected:
+  static constexpr std::uint32_t node_count = 4, peer_count = node_count + 3;
+  static constexpr std::array topics{"w/a", "w/b", "w/c"};
+
+  struct Sent {
+    std::string topic, text;
+    std::uint32_t peer = 0;
+    Time began{}, confirmed = never;
+    std::optional<boato::Publication> awaited{};
+    Receipt receipt{};
+    TopicTag life{};  // with the genesis: the topic as the publisher knew it
+    Digest genesis{};
+  };
+  struct Process {
+    bool is_up = false;
+    std::uint32_t peer = 0;
+    std::string pattern{};
+    Time called{};
+    const Heard* heard = nullptr;
+    Time ready_at = never, resumes_at = never;
+  };
+
+  Storm() : TrueAnswers{{}, 0, {}} {
+    for (std::uint32_t peer = 0; peer < peer_count; ++peer) {
+      site.lifecycle().add_peer();
+      if (peer < node_count && has_folders_) site.disks().add(peer);
+      if (peer < node_count && !has_folders_) site.lifecycle().machine(peer).make_memory_node();
+      if (peer > node_count) site.lifecycle().make_leaf(peer);
+    }
+  }
+
+  void TearDown() override {
+    if (HasFailure()) print_story();
+  }
+
+  // Adds a line to the story that a failed test prints.
+  void note(std::uint32_t peer, const std::string& text) { story_.push_back({site.now(), peer, text}); }
+  void print_story();
+
+  std::uint32_t draw_peer() { return static_cast<std::uint32_t>(rng_.below(peers_.size())); }
+  std::string draw_topic() { return topics.at(rng_.below(topics.size())); }
+  [[nodiscard]] const Sent& sent_as(const SeenEvent& event) const { return sent_.at(std::stoul(event.text)); }
+  const TopicRecord* record_at(std::uint32_t peer, std::string_view topic) {
+    return site.peer(peer).engine->core().directory().find(topic);
+  }
+  // The rule by which the control socket calls a subscription ready.
+  bool is_ready(std::uint32_t peer) {
+    const Process& process = peers_[peer];
+    if (!process.is_up || !process.heard || !process.heard->is_subscribed) return false;
+    const PeerCore& core = site.peer(peer).engine->core();
+    if (!has_wildcard(process.pattern)) return process.heard->is_ready;
+    return std::ranges::all_of(topics, [&](const char* topic) {
+      const TopicRecord* record = core.directory().find(topic);
+      return !record || core.topic_ready(record->tag);
+    });
+  }
+  void pass(Duration span) {
+    site.pass(span);
+    for (std::uint32_t peer = 0; peer < peers_.size(); ++peer)
+      if (peers_[peer].resumes_at <= site.now()) resume(peer);
+    for (std::uint32_t peer = 0; peer < peers_.size(); ++peer)
+      if (is_ready(peer)) peers_[peer].ready_at = std::min(peers_[peer].ready_at, site.now());
+    for (Sent& sent : sent_) {
+      if (!sent.awaited || TopicAccess::awaited_by(*sent.awaited) != nullptr) continue;
+      if (const auto receipt = TopicAccess::receipt(*sent.awaited)) {
+        sent.confirmed = site.now();
+        sent.receipt = *receipt;
+        note(sent.peer, "has a receipt for " + sent.text);
+      } else {
+        note(sent.peer, "has no receipt for " + sent.text + ": " + receipt.error().detail);
+      }
+      sent.awaited.reset();
+    }
+  }
+
+  void start(std::uint32_t peer) {
+    if (peers_[peer].is_up) return;
+    if (!has_folders_ && peer < node_count) site.lifecycle().replace_key(peer);
+    site.lifecycle().start(peer);
+    Process& process = peers_[peer] = {.is_up = true, .peer = peer, .called = site.now()};
+    note(peer, "starts as " + to_text(site.peer(peer).id).substr(0, 12));
+    if (peer < node_count && rng_.chance(0.6)) return;
+    process.pattern = rng_.chance(0.7) ? "w/+" : draw_topic();
+    note(peer, "subscribes to " + process.pattern);
+    process.heard = &begin_subscription(peer, process.pattern);
+  }
+  void end(std::uint32_t peer, bool is_orderly) {
+    if (!std::exchange(peers_[peer].is_up, false)) return;
+    resume(peer);
+    note(peer, is_orderly ? "stops" : "crashes");
+    if (peer < node_count) node_ends_.push_back(site.now());
+    if (peers_[peer].heard) ended_.push_back(peers_[peer]);
+    for (Sent& sent : sent_)
+      if (sent.peer == peer) sent.awaited.reset();
+    if (!is_orderly) return site.crash(peer);
+    site.lifecycle().leave(peer);
+    pass(milliseconds{1100});
+  }
+  void begin_publishing(std::uint32_t peer) {
+    if (is_running(peer)) begin_publishing(peer, draw_topic());
+  }
+  void begin_publishing(std::uint32_t peer, const std::string& name) {
+    Sent& sent = sent_.emplace_back(Sent{name, std::to_string(sent_.size()), peer});
+    start_call<Topic>(site.peer(peer), open_name_call(site.peer(peer), sent.topic, std::nullopt, within),
+                      [this, &sent](const Result<Topic>& topic) {
+                        if (!topic)
+                          note(sent.peer, "cannot open " + sent.topic + ": " + topic.error().detail);
+                        if (!topic || !peers_[sent.peer].is_up) return;
+                        sent.began = site.now();
+                        note(sent.peer, "publishes " + sent.text + " to " + sent.topic);
+                        if (const TopicRecord* record = record_at(sent.peer, sent.topic))
+                          std::tie(sent.life, sent.genesis) = std::tie(record->tag, record->genesis_hash);
+                        if (auto made = TopicAccess::publish(*topic, bytes(sent.text), {}))
+                          sent.awaited = *made;
+                      });
+  }
+  void cut_off(const std::vector<std::uint32_t>& peers) {
+    note(no_peer, "cut off: " + testing::PrintToString(peers));
+    site.cut_off(peers);
+  }
+  // One fault, start or event, and the time until the next.
+  void take_random_step() {
+    const std::uint32_t peer = draw_peer();
+    const std::uint64_t action = rng_.below(14);
+    if (action < 3 && (peer < node_count || rng_.chance(0.2))) end(peer, action == 0);
+    if (action < 7 && (action > 2 || rng_.chance(0.7))) start(peer);
+    if (action > 6 && action < 11) begin_publishing(peer);
+    const std::uint32_t other = action == 11 ? draw_peer() : 0;
+    if (action == 11) cut_off({peer, other});
+    if (action == 12) cut_off({});
+    if (action == 13 && rng_.chance(0.3)) {
+      note(no_peer, "all connections are reset");
+      site.reset_connections();
+    }
+    if (is_hurried_ && rng_.chance(0.06)) suspend(draw_peer());
+    pass(milliseconds{1U << rng_.below(is_hurried_ ? 10 : 13)});
+  }
+  void suspend(std::uint32_t peer) {
+    if (!is_running(peer)) return;
+    note(peer, "is suspended");
+    site.lifecycle().pause(peer);
+    peers_[peer].resumes_at = site.now() + milliseconds{250U << rng_.below(5)};
+  }
+  void resume(std::uint32_t peer) {
+    if (std::exchange(peers_[peer].resumes_at, never) == never) return;
+    note(peer, "continues");
+    site.lifecycle().resume(peer);
+  }
+  [[nodiscard]] bool is_running(std::uint32_t peer) const {
+    return peers_[peer].is_up && peers_[peer].resumes_at == never;
+  }
+  void start_all() {
+    for (std::uint32_t peer = 0; peer < peer_count; ++peer) start(peer);
+  }
+  void pass_seconds(int count) {
+    for (int second = 0; second < count; ++second) pass(seconds{1});
+  }
+
+  Rng rng_{static_cast<std::uint64_t>(GetParam())};
+  const bool has_folders_ = GetParam() % 4 != 0;
+  const bool is_hurried_ = GetParam() > hurried_seeds;
+  std::vector<Process> peers_{peer_count};
+  std::vector<Process> ended_;  // those with a subscription
+  std::vector<Time> node_ends_;
+  std::deque<Sent> sent_;
+
+ private:
+  struct Line {
+    Time at;
+    std::uint32_t peer = 0;
+    std::string text;
+  };
+  static std::string describe(const SeenEvent& event);
+  static std::string describe(const Gap& gap);
+  static std::string describe(const Status& status);
+
+  std::vector<Line> story_;
+};
+
+}  // namespace boato::sim
