@@ -30,7 +30,7 @@ UNNAMED_STREAM = ("a" * 52, 0)  # a gap may name no publisher
 def is_drain_disturbed(record, run):
     """A hand-over needs the other nodes. If it does not finish, the stopping node exits with 6."""
     absences = [span for other in record.nodes if other is not run
-                for span in [(other.ended, other.ended), *other.pauses]]
+                for span in [(other.ended, other.ended if other.exited == NEVER else other.exited), *other.pauses]]
     return any(began < run.ended + DRAIN_SECONDS and until >= run.ended for began, until in absences + record.cuts)
 
 
@@ -402,6 +402,13 @@ class Topic:
             return max(ready[0], min(again, default=max(refused)))
         return ready[0]
 
+    def is_undated(self, event, reader, items):
+        """Guarantees: a `late_start` gap, "if the replicas have restarted or changed since it was published"."""
+        told = [at for at, item in items if item["t"] == "gap" and item.get("cause") == "late_start"]
+        replicas = {*event.view.replicas, *self.ending.replicas}
+        return any(run.peer in replicas and run.ended < at and event.began < run.back and reader.began < run.back
+                   for at in told if at > event.began for run in self.record.nodes)
+
     def subscriptions(self):
         mark = self.ending.mark
         if mark not in self.contracts:
@@ -421,6 +428,7 @@ class Topic:
             owed = [event for event in self.events.values() if event.began > since and (
                 self.is_safe(event, mark) or self.is_held(event)
                 or self.is_spread(event, reader) and event.began > told)]
+            owed = [event for event in owed if not self.is_undated(event, reader, items)]
             yield from missing(describe(reader), owed, items)
 
     def final_state(self):

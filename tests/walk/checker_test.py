@@ -329,6 +329,20 @@ class Checking(unittest.TestCase):
         self.publish(run=self.guest())
         self.expect("lost")
 
+    def test_only_a_later_restart_lets_a_stored_event_become_a_late_start(self):
+        late_start = {"t": "gap", "topic": "t", "numbers": [1, 0], "between_us": [0, 1], "cause": "late_start"}
+        self.create(DISK)
+        reader = self.subscribe()
+        self.kill(self.c)
+        self.publish()
+        self.give(reader, late_start)
+        self.expect("lost")
+        self.kill(self.a)
+        self.give(reader, {**late_start, "cause": "absence"})
+        self.expect("lost")
+        self.give(reader, late_start)
+        self.expect()
+
     def test_a_restart_of_the_numbers_excuses_no_hole(self):
         self.create(TOTAL)
         reader = self.give(self.subscribe(), self.publish(number=1))
@@ -363,6 +377,13 @@ class Checking(unittest.TestCase):
         self.a.code, self.a.signalled, self.a.ended = 6, True, self.tick()
         self.expect("node")
         self.kill(self.b)
+        self.expect()
+
+    def test_an_earlier_stop_excuses_a_hand_over_only_while_it_lasts(self):
+        self.b.code, self.b.signalled, self.b.ended, self.b.exited = 0, True, self.tick(), self.tick()
+        self.a.code, self.a.signalled, self.a.ended = 6, True, self.tick()
+        self.expect("node")
+        self.b.exited = self.tick()
         self.expect()
 
     def test_a_lost_majority_excuses_only_the_hand_over_of_what_is_in_memory(self):

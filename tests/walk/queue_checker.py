@@ -72,13 +72,18 @@ class Queue:
                  "refused": {payload for payload in got & set(self.puts) if self.puts[payload].answer == "refused"}}
         wrong["lost"] = set() if self.ending.trouble else self.lost()
         if self.is_safe():
-            wrong.update(twice=self.repeated(got), lease=self.shared_leases())
+            wrong.update(twice=self.repeated(got) - self.forwarded_unsafely(), lease=self.shared_leases())
         yield from ((rule, f"the messages {sorted(payloads)}") for rule, payloads in wrong.items() if payloads)
 
     def lost(self):
         """An acknowledgement with an unknown outcome may have taken the message."""
         settled = {payload for take in self.takes if take.ack != "none" for payload, _ in take.messages}
         return self.owed() - settled
+
+    def forwarded_unsafely(self):
+        """Guarantees: a queue in memory that has lost a majority "may also forward a message again"."""
+        return {take.result for take in self.record.takes
+                if take.result in self.puts and not Queue(self.record, take.topic).is_safe()}
 
     def is_confirmed(self, take):
         """ack_and_put does both or neither, so a delivered result proves the acknowledgement."""

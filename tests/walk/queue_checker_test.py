@@ -79,6 +79,18 @@ class Accounting(unittest.TestCase):
         self.take(result)
         self.expect("twice")
 
+    def test_only_a_source_that_has_lost_its_majority_may_forward_a_message_twice(self):
+        self.record.queue_changes.append(Change("target", self.a, View(whole=True), 0, 1, "done", mark=1,
+                                                contract=Contract(order="total", durability="disk")))
+        self.record.queue_endings["target"] = QueueEnding()
+        self.record.puts.append(Put("target", "result", "", "receipt", {}))
+        self.take(self.put()).result = "result"
+        for _ in range(2):
+            self.take("result").topic = "target"
+        self.expect("twice")
+        self.kill(self.a, self.b)
+        self.expect()
+
     def test_a_group_is_owed_the_stored_events_after_its_first_ready(self):
         self.creation.contract = Contract(durability="disk")
         self.record.queue_endings = {GROUP_TOPIC: self.ending}
