@@ -85,7 +85,7 @@ Directory::Merge Directory::merge_genesis(const wire::StatementView& statement, 
   *known = std::move(*fresh);
   if (known->alive() && !was_alive) tell(topic, DirectoryChange::Kind::added);
   if (known->alive() && was_alive && affects_users) tell(topic, DirectoryChange::Kind::conflict_lost);
-  // Leaves get only the records that have a change.
+  // Leaves get only the records for which a change is reported.
   if (known->alive() && was_alive && !affects_users && becomes_declared)
     tell(topic, DirectoryChange::Kind::updated);
   return Merge::changed;

@@ -84,7 +84,7 @@ std::vector<PeerId> StartSurvey::witnesses_of(const TopicRecord& record, const S
 }
 
 bool StartSurvey::advance(Time now, const Key& key, Survey& survey, const TopicRecord& record) {
-  // A witness that has become a replica since its answer has not spoken as one.
+  // A witness that has become a replica since its answer must be asked again.
   if (std::exchange(survey.configuration, record.configuration()) != record.configuration()) {
     survey.witnesses.clear();
     survey.quorum_at = never;

@@ -42,6 +42,8 @@ std::optional<std::uint64_t> generation_of_present_voters(const TopicState& topi
 // The subscriber is owed every event of a topic in memory, and this log is not the one of the first voters.
 bool has_missed_first_log(const PeerContext& peer, const TopicState& topic, std::uint64_t generation) {
   const TopicRecord* record = peer.directory.find(topic.tag);
+  // After a recovery, the Reconfigurator has told the subscribers of a total order.
+  if (topic.delivery.total() && wire::recoveries_in(topic.replication->number) > 0) return false;
   return record && !topic.on_disk() && topic.uses.delivers() && topic.multicast.wants_history() &&
          !record->founder_incarnations.empty() &&
          generation > wire::least_generation(1, std::ranges::max(record->founder_incarnations));
@@ -202,7 +204,8 @@ void DeliveryPipeline::begin_generation(TopicState& topic, std::uint64_t generat
                    "too many replicas of " + topic.name +
                        " lost their state: other subscribers may miss the events delivered just before"});
   if (announced.generation() == 0 && has_missed_first_log(peer_, topic, generation))
-    UnknownLoss{LossCause::other_log, topic.tag, peer_.self.wall_us(topic.opening.at)}.report(peer_.fx);
+    UnknownLoss{LossCause::other_log, topic.tag, peer_.directory.find(topic.tag)->created_us}.report(
+        peer_.fx);
   announced.begin_generation(generation);
 }
 
@@ -331,9 +334,12 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
 void DeliveryPipeline::report_wait(TopicState& topic) {
   const std::vector<PeerId> awaited = topic.awaited_peers();
   // The register may have reported the end of a node before the roster had its entry.
-  for (const PeerId& id : awaited)
-    if (const NodeEntry* node = peer_.nodes.find(id); node && node->has_ended())
-      topic.multicast.judge().holders().on_ended(id);
+  PossibleHolders& holders = topic.multicast.judge().holders();
+  for (const PeerId& id : awaited) {
+    const NodeEntry* node = peer_.nodes.find(id);
+    const MemberRecord* entry = holders.entry_of(id);
+    if (node && entry && node->has_ended() && node->incarnation >= entry->incarnation) holders.on_ended(id);
+  }
   if (!topic.progress.begins_to_wait(!awaited.empty()) || !topic.uses.delivers()) return;
   peer_.fx.tell({TopicNotice::Kind::lagging, topic.tag, awaited.front(), topic.delivery.held().events,
                  "waiting for events that unreachable peers may hold: " + peer_.nodes.names_of(awaited)});

@@ -42,8 +42,8 @@ class MemberTraces {
   struct Noted {
     StreamKey process;
     bool was_in_roster = false;
-    bool only_publishes =
-        false;  // It is cleared by a farewell, and when the end of the process has been judged.
+    // A farewell clears it, and so does the verdict on the end of the process.
+    bool only_publishes = false;
   };
   struct Traces {
     Time since = never;            // never: this peer has not joined yet.

@@ -15,7 +15,7 @@ const KeptStream* kept_of(const TopicState& topic, StreamIndex index) {
   return topic.replica() ? topic.replication->holder->kept().find(topic.streams[index].tag()) : nullptr;
 }
 
-// Whatever this peer has of the topic, it has got it in this process.
+// The store had no events of the topic when this process started.
 bool has_begun_empty(const TopicState& topic) {
   const KeptStreams& kept = topic.replication->holder->kept();
   return kept.list.end == 0 &&
@@ -78,8 +78,7 @@ PastPosition position_at(const PeerContext& peer, const TopicState& topic, Strea
   const bool gets_all = topic.replica() || stream.tag() == topic.multicast.own_tag();
   const Seq most = std::max({came_before, undated, gets_all || !stream.sparse() ? before_later : Seq{}});
   const bool is_exact = gets_all && undated == Seq{} && has_all_arrivals_since(peer, topic, moment);
-  // The events of an earlier process have no date but this one's start, although a reader may have needed
-  // them in the cache since.
+  // Recovered events are known only to be older than this process, even if they have entered the cache since.
   const KeptStream* kept = kept_of(topic, index);
   const Seq recovered = kept ? kept->recovered : Seq{};
   return {stream.tag(), std::max(is_exact ? most : came_before, peer.started <= moment ? recovered : Seq{}),

@@ -120,7 +120,7 @@ void DirectoryFollower::on_removed(Time now, TopicTag tag) {
   peer_.fx.tell(
       {TopicNotice::Kind::refused, tag, {}, 0, (topic ? topic->name : "the topic") + " was removed"});
   if (topic) manager_.destroy(now, *topic);
-  // The remover may not have known of a later life, which patterns have left for this one.
+  // The remover may not have known of a later life of the name. Patterns must then return to that one.
   const TopicRecord* removed = peer_.directory.find_removed(tag);
   if (const TopicRecord* successor = removed ? peer_.directory.find(removed->name) : nullptr)
     manager_.on_new_record(now, *successor);

@@ -52,15 +52,16 @@ bool RegisterChanges::has_directory(Time now) {
     return entry.first != peer_.self.id && entry.second.is_storage_node() && entry.second.seniority > 0;
   };
   if (std::ranges::none_of(peer_.nodes.all(), is_admitted)) return true;
-  change_->agreed_at = std::min(change_->agreed_at, now);
-  // A directory that is full, or refuses a record, never passes the check.
-  if (now - change_->agreed_at >= directory_checked_within) return true;
   const NodeEntry* oldest = nullptr;
   for (const auto& [id, node] : peer_.nodes.all())
     if (id != peer_.self.id && node.seniority > 0 && peer_.links.find(id) &&
         (!oldest || node.seniority < oldest->seniority))
       oldest = &node;
-  return oldest && peer_.directory.exchanged() &&
+  change_->checks_since = oldest ? std::min(change_->checks_since, now) : never;
+  if (!oldest) return false;
+  // A directory that is full, or refuses a record, never passes the check.
+  if (now - change_->checks_since >= directory_checked_within) return true;
+  return peer_.directory.exchanged() &&
          peer_.directory.check_against(now, peer_.links.find(oldest->id)->id, peer_.started, peer_.fx);
 }
 

@@ -22,7 +22,7 @@ class RegisterChanges {
   // Continues the change that is open, or starts the admission.
   void advance(Time now);
   // Only this node's directory still holds up its admission.
-  [[nodiscard]] bool awaits_directory() const { return change_ && change_->agreed_at != never; }
+  [[nodiscard]] bool awaits_directory() const { return change_ && change_->checks_since != never; }
   // Also looks for a node to forget. Call it every second.
   void sweep(Time now);
   // True while the stop of this node would cost the storage nodes their majority, and a change can prevent
@@ -35,7 +35,7 @@ class RegisterChanges {
     PeerId node;
     std::uint64_t entry = 0, electorate = 0;  // the hashes that the round is about
     VoteRound round{};
-    Time agreed_at = never;  // Then a majority had agreed to this node's admission.
+    Time checks_since = never;  // when the admission began to wait for the check of the directory
   };
 
   [[nodiscard]] bool is_wanted(const NodeEntry& node) const;

@@ -99,6 +99,12 @@ void RecordFeed::finish_step(Time now) {
   });
 }
 
+bool RecordFeed::has_pattern_for(const TopicRecord& record) const {
+  const auto reaches = [&](const std::string& pattern) { return pattern_reaches(pattern, record.name); };
+  return std::ranges::any_of(
+      leaves_, [&](const auto& leaf) { return std::ranges::any_of(leaf.second.patterns, reaches); });
+}
+
 std::vector<LinkId> RecordFeed::leaves() const {
   std::vector<LinkId> links;
   links.reserve(leaves_.size());

@@ -21,6 +21,7 @@ class RecordFeed {
   void on(Time now, const LinkInfo& from, const wire::LeafWatch& message);
   // The links of the leaves whose parent this peer is.
   [[nodiscard]] std::vector<LinkId> leaves() const;
+  [[nodiscard]] bool has_pattern_for(const TopicRecord& record) const;
   void on_link_down(LinkId link) { leaves_.erase(link); }
   // The leaf joins this topic by itself, so it needs its contacts.
   void send_contacts(Time now, LinkId leaf, const TopicRecord& record);

@@ -76,7 +76,8 @@ void Sponsor::on(Time now, const LinkInfo& from, const wire::LeafJoin& message, 
   if (!topic->leaves) {
     // In a new topic, a leaf whose pattern is owed the first events may be the next to join.
     const bool needs_history =
-        (message.wishes & wire::leaf_wants_history) != 0 || seems_new(*record, peer_.self.wall_us(now));
+        (message.wishes & wire::leaf_wants_history) != 0 ||
+        (seems_new(*record, peer_.self.wall_us(now)) && records_.has_pattern_for(*record));
     if (needs_history && !topic->wants_events() && !topic->replication)
       topic->multicast.want_history(true, now);
     take_on(now, *topic);

@@ -42,7 +42,7 @@ struct Replication {
   std::optional<Succession> succession;  // it has a say in who keeps the topic next
   std::uint64_t whole = 1;               // it holds all that it owes to this configuration
   bool is_unfilled = false;              // It has joined the replicas with an empty store, and still copies.
-  Time copied_at{};                      // Then it has got the events of a time in which it was no replica.
+  Time copied_at{};                      // when it finished copying the events of former replicas
   bool lost = false;                     // its disk is gone, and it has not heard yet what was there
   Time nominated_at = never;             // when this process was last asked to become a replica
   bool began_as_nominee = false;         // its store had nothing of the topic before

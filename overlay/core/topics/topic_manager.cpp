@@ -319,7 +319,7 @@ void TopicManager::match_patterns(Time now, const TopicRecord& named, std::optio
   if (!topic->uses.matched() || &named != carrier)
     peer_.fx.tell({TopicNotice::Kind::opened, topic->tag, {}, 0, topic->name});
   if (topic->uses.matched()) return update_orders(*topic);
-  if (former_positions_.forget(topic->tag))
+  if (former_positions_.forget(topic->tag) && arrived && !topic->uses.delivers())
     peer_.fx.tell(
         {TopicNotice::Kind::moved, topic->tag, carrier->creator, 1, reason_of_declaration(*carrier)});
   if (match.owed_since != never && !topic->wants_events()) {

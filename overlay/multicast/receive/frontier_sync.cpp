@@ -175,7 +175,7 @@ void FrontierSync::on_new_receiver(Time now, LinkId link, Effects& fx) {
   if (!context_.reliable) return;
   const bool has_few_streams = context_.streams.size() <= context_.config.frontiers_uncompared;
   if (!mesh_.has(link)) {
-    // A publisher that has seen no receiver is the only holder of its events, and its mesh may have none.
+    // A publisher may be the only holder of its events, and its mesh may contain no receiver.
     if (has_few_streams && !context_.replicas && !participation_.receiving()) mesh_.tell_all(link, fx);
   } else if (has_few_streams) {
     mesh_.on_interest(now, link);
