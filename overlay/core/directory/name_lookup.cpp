@@ -18,7 +18,10 @@ bool has_lost_all_nodes(const PeerContext& peer) {
 // A node that still waits for its admission may have compared its directory only with other newcomers.
 bool needs_admitted_witness(const PeerContext& peer) {
   const NodeEntry* own = peer.nodes.find(peer.self.id);
-  const auto is_admitted = [](const auto& entry) { return entry.second.up() && entry.second.seniority > 0; };
+  // A node of an older release is listed by its neighbours, and may count as up although it is not.
+  const auto is_admitted = [](const auto& entry) {
+    return entry.second.up() && entry.second.seniority > 0 && !entry.second.by_neighbour;
+  };
   return own && own->is_storage_node() && own->seniority == 0 &&
          std::ranges::any_of(peer.nodes.all(), is_admitted);
 }
