@@ -126,8 +126,8 @@ void OutageCheck::on(Time now, const LinkInfo& from, const wire::OutageAnswer& m
 
 // A lease is renewed when a third has passed, and an outage is noticed some seconds after it has begun.
 void OutageCheck::end_outage(Time now, Duration unobserved) {
-  if (may_be_split_ && !unreached_.empty() &&
-      std::ranges::none_of(unreached_, [&](const Run& run) { return still_runs(run); })) {
+  // A node that still runs is no witness for one that has restarted, since they may not have been linked.
+  if (may_be_split_ && !std::ranges::all_of(unreached_, [&](const Run& run) { return still_runs(run); })) {
     traces_lost_at_ = now;
     absences_.on_traces_lost(now, in_touch_at_, AbsenceWatch::Traces::all);
     // Those who were linked throughout have noticed no outage if this node was in the older half of a split.

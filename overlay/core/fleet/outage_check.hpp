@@ -3,8 +3,8 @@
 // touch, and answers that question for its neighbours.
 //
 // The only trace of such a publisher is its entry in the topic's record. The entry ends with the lease of an
-// implicit topic, and with the last process that knows it. A node sees in its register whether a process
-// beyond its reach has outlasted the outage. Any other peer asks a neighbour after its return.
+// implicit topic, and with the last process that knows it. A node sees in its register whether the processes
+// beyond its reach have outlasted the outage. Any other peer asks a neighbour after its return.
 #pragma once
 
 #include "overlay/core/delivery/absence_watch.hpp"
@@ -48,7 +48,7 @@ class OutageCheck {
   Time returned_at_ = never;  // never: no outage awaits its verdict.
   Time queried_outage_ = never;
   Time traces_lost_at_ =
-      never;  // the last time at which this node found no process that had outlasted an outage
+      never;  // the last time at which this node found a process that had not outlasted an outage
   bool has_outage_ = false, has_asked_ = false;
   bool may_be_split_ = false;  // Not all of the unreached nodes have refused a connection.
 };
