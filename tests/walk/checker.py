@@ -30,7 +30,7 @@ UNNAMED_STREAM = ("a" * 52, 0)  # a gap may name no publisher
 def is_drain_disturbed(record, run):
     """A hand-over needs the other nodes. If it does not finish, the stopping node exits with 6."""
     absences = [span for other in record.nodes if other is not run
-                for span in [(other.ended, other.ended if other.exited == NEVER else other.exited), *other.pauses]]
+                for span in [(other.ended, other.ended), *other.pauses]]
     return any(began < run.ended + DRAIN_SECONDS and until >= run.ended for began, until in absences + record.cuts)
 
 
@@ -406,8 +406,10 @@ class Topic:
         """Guarantees: a `late_start` gap, "if the replicas have restarted or changed since it was published"."""
         told = [at for at, item in items if item["t"] == "gap" and item.get("cause") == "late_start"]
         replicas = {*event.view.replicas, *self.ending.replicas}
-        return any(run.peer in replicas and run.ended < at and event.began < run.back and reader.began < run.back
-                   for at in told if at > event.began for run in self.record.nodes)
+        outages = [(run.ended, run.ended if run.back == NEVER else run.back)
+                   for run in self.record.nodes if run.peer in replicas]
+        return any(ended < at and max(event.began, reader.began) < back
+                   for at in told if at > event.began for ended, back in outages)
 
     def subscriptions(self):
         mark = self.ending.mark

@@ -146,7 +146,7 @@ class Member:
             view = self.view(run, CONFIGURED)
             if line and view.mark == CONFIGURED_MARK:
                 change.answer, change.replicas = "done", view.replicas
-        run.code, run.exited = child.wait(None), cluster.now()
+        run.code = child.wait(None)
         if named := re.search("the hand-over of (.*) did not finish", child.started.err()):  # log lines may follow
             run.unfinished = tuple(named[1].split(", "))
             cluster.log(f"{run.name} did not hand over {named[1]}")

@@ -38,13 +38,17 @@ class Queue:
 
     def is_safe(self):
         """True if the queue is on disk, or was created once, was never removed, and has kept its majority."""
-        if self.is_on_disk():
-            return True
-        if [(change.answer, bool(change.contract)) for change in self.changes] != [("done", True)]:
+        return self.is_on_disk() or (self.has_one_life() and not self.has_lost_majority())
+
+    def has_one_life(self):
+        return [(change.answer, bool(change.contract)) for change in self.changes] == [("done", True)]
+
+    def has_lost_majority(self):
+        if self.is_on_disk() or not self.has_one_life():
             return False
         # The log of a queue is an ordered topic, which survives the same faults as any other.
         log = replace(self.record, changes=self.changes, events=[], readers=[], endings={self.name: Ending(1)})
-        return Topic(log, self.name).is_continuous(1)
+        return not Topic(log, self.name).is_continuous(1)
 
     def acknowledged(self):
         return [put for put in self.puts.values() if put.answer == "receipt" and not self.is_repeat(put)]
@@ -72,7 +76,7 @@ class Queue:
                  "refused": {payload for payload in got & set(self.puts) if self.puts[payload].answer == "refused"}}
         wrong["lost"] = set() if self.ending.trouble else self.lost()
         if self.is_safe():
-            wrong.update(twice=self.repeated(got) - self.forwarded_unsafely(), lease=self.shared_leases())
+            wrong.update(twice=self.repeated(got) - self.forwarded_without_majority(), lease=self.shared_leases())
         yield from ((rule, f"the messages {sorted(payloads)}") for rule, payloads in wrong.items() if payloads)
 
     def lost(self):
@@ -80,10 +84,10 @@ class Queue:
         settled = {payload for take in self.takes if take.ack != "none" for payload, _ in take.messages}
         return self.owed() - settled
 
-    def forwarded_unsafely(self):
+    def forwarded_without_majority(self):
         """Guarantees: a queue in memory that has lost a majority "may also forward a message again"."""
         return {take.result for take in self.record.takes
-                if take.result in self.puts and not Queue(self.record, take.topic).is_safe()}
+                if take.result in self.puts and Queue(self.record, take.topic).has_lost_majority()}
 
     def is_confirmed(self, take):
         """ack_and_put does both or neither, so a delivered result proves the acknowledgement."""

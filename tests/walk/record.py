@@ -36,7 +36,6 @@ class Run:
     name: str
     peer: str = ""
     ended: float = NEVER  # when the walk began to end it
-    exited: float = NEVER  # when its process was gone
     back: float = NEVER  # when the same peer was ready again
     code: int = None
     signalled: bool = False
