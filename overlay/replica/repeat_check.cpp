@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/replica/repeat_check.hpp"
 
+#include "overlay/wire/dropped_event.hpp"
 #include "overlay/wire/placeholder.hpp"
 
 #include <algorithm>
@@ -12,23 +13,35 @@ namespace {
 
 constexpr std::size_t claims_max = 256, claimed_bytes_max = std::size_t{4} << 20;
 
-// The encoded events of the batch from `first` to `last`.
-Bytes events_between(const wire::BatchView& batch, Seq first, Seq last) {
-  std::size_t begin = 0, end = 0;
-  for (Seq seq = batch.first; seq <= last; seq = next(seq)) {
-    if (seq == first) begin = end;
-    end += wire::event_bytes(batch.events.subspan(end));
-  }
-  return batch.events.subspan(begin, end - begin);
+// The encoded events of the batch from `first` on.
+Bytes events_from(const wire::BatchView& batch, Seq first) {
+  Bytes events = batch.events;
+  for (Seq seq = batch.first; seq < first; seq = next(seq))
+    events = events.subspan(wire::event_bytes(events));
+  return events;
+}
+
+// Removes the first of the encoded events. The result is empty if an outbox has dropped that event.
+Bytes take_event(Bytes& events) {
+  const Bytes encoded = events.first(wire::event_bytes(events));
+  events = events.subspan(encoded.size());
+  wire::EventView event;
+  return wire::EventCursor{encoded}.next(event) && wire::is_dropped(event) ? Bytes{} : encoded;
 }
 
 }  // namespace
 
-// A placeholder stands for events whose bytes are gone.
+// A placeholder stands for events whose bytes are gone. So does an event that an outbox has dropped, which
+// the replicas may have got before that.
 bool contradicts(const wire::BatchView& a, const wire::BatchView& b) {
   const Seq first = std::max(a.first, b.first), last = std::min(a.last(), b.last());
-  return first <= last && !wire::is_placeholder(a) && !wire::is_placeholder(b) &&
-         !std::ranges::equal(events_between(a, first, last), events_between(b, first, last));
+  if (first > last || wire::is_placeholder(a) || wire::is_placeholder(b)) return false;
+  Bytes of_a = events_from(a, first), of_b = events_from(b, first);
+  for (Seq seq = first; seq <= last; seq = next(seq)) {
+    const Bytes one = take_event(of_a), other = take_event(of_b);
+    if (!one.empty() && !other.empty() && !std::ranges::equal(one, other)) return true;
+  }
+  return false;
 }
 
 bool contain_all(std::span<const EventRef> batches, SeqRange range) {

@@ -2,6 +2,7 @@
 // The bookkeeping of comparisons between a repeated batch and the stored events.
 #include "overlay/replica/repeat_check.hpp"
 
+#include "overlay/wire/dropped_event.hpp"
 #include "tests/replica/lab.hpp"
 
 namespace boato::lab {
@@ -18,6 +19,26 @@ TEST(RepeatCheck, APartOfARangeIsNotTheWhole) {
   EXPECT_TRUE(contain_all(known, {Seq{5}, Seq{6}}));
   EXPECT_FALSE(contain_all(known, {Seq{3}, Seq{5}}));
   EXPECT_FALSE(contain_all(known, {Seq{6}, Seq{7}}));
+}
+
+TEST(RepeatCheck, AnEventThatAnOutboxHasDroppedContradictsNothing) {
+  ReplicaLab lab;
+  const auto after_a_dropped_event = [&](std::string_view payload) {
+    wire::BatchBuilder builder{lab.slabs.take(4096)};
+    wire::EventView second;
+    second.time_us = 1002;
+    second.payload = bytes(payload);
+    EXPECT_TRUE(builder.add(wire::dropped_event()) && builder.add(second));
+    const NetworkId network{};
+    return builder.finish(
+        {lab.self.crypto, &lab.secret, &network, &lab.topic, peer(2), Incarnation{1}, Seq{1}, true});
+  };
+  const auto stored = lab.batch(2, 1, 3);
+  const EventRef same = after_a_dropped_event("x"), other = after_a_dropped_event("y");
+
+  EXPECT_FALSE(contradicts(stored.view, wire::view_of(same.bytes())));
+  EXPECT_FALSE(contradicts(wire::view_of(same.bytes()), stored.view));
+  EXPECT_TRUE(contradicts(stored.view, wire::view_of(other.bytes())));
 }
 
 TEST(RepeatCheck, TheAnswerToAnotherReadEndsNoComparison) {

@@ -7,6 +7,7 @@
 #include "overlay/core/outbox/moved_batch.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/wire/condition.hpp"
+#include "overlay/wire/dropped_event.hpp"
 
 #include <algorithm>
 #include <array>
@@ -299,11 +300,8 @@ void OutboxLog::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer
 
 // --- Sending.
 
-// Empty events that have expired take the numbers of dropped ones. Subscribers report them as a gap.
 EventRef OutboxLog::sign_expired(const Backlog& stream, SeqRange events, SlabPool& slabs) const {
-  wire::EventView event;
-  event.time_us = 1;
-  event.expiry_us = 2;
+  const wire::EventView event = wire::dropped_event();
   const std::size_t count = std::min<std::uint64_t>(events.count(), wire::batch_events_max);
   wire::BatchBuilder batch{
       slabs.take(wire::batch_header_bytes + count * wire::BatchBuilder::event_bytes(event))};
