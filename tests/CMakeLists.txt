@@ -174,6 +174,7 @@ if(BOATO_BUILD_TESTS)
     sim/join_storm_test.cpp
     sim/life_storm_test.cpp
     sim/name_storm_test.cpp
+    sim/outbox_storm_test.cpp
     sim/restart_storm_test.cpp
     sim/storm.cpp
     sim/true_absences_test.cpp

@@ -49,11 +49,12 @@ class CoreParts {
   TopicManager manager{peer, topics, storage, replicas, channels, delivery, absences, rosters};
   ReplicaOpener opener{peer, topics, storage, replicas, channels, manager};
   PublishPath publisher{peer, topics, storage, delivery, manager};
+  DiskOutbox outbox{peer, topics, storage, delivery, manager, publisher};
   SequencerDriver sequencers{peer, topics, storage, channels, delivery, publisher};
   Reconfigurator reconfigurator{peer,    topics,   storage, replicas, channels,
                                 readers, delivery, rosters, manager,  sequencers};
-  DirectoryFollower follower{peer,    topics,  replicas,  channels,      opener,
-                             rosters, manager, publisher, reconfigurator};
+  DirectoryFollower follower{peer,    topics,  replicas,  channels, opener,
+                             rosters, manager, publisher, outbox,   reconfigurator};
   TopicTimers timers{peer, topics, replicas, channels, readers, delivery, rosters, manager, reconfigurator};
   CatchUpSurvey survey{peer, topics};
   Handover handover{peer, topics, replicas.placer(), survey};
@@ -70,7 +71,6 @@ class CoreParts {
   Uplink uplink{peer, topics, rosters, manager, absences};
   RecordFeed record_feed{peer, names};
   Sponsor sponsor{peer, topics, rosters, manager, record_feed};
-  DiskOutbox outbox{peer, topics, storage, delivery, manager, publisher};
   LinkManager links{peer, relays, topics, rosters, absences};
   DirectMessages direct{peer, topics};
   LocalReplicas local_replicas{peer, topics, storage};

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Topics are used, declared, removed and declared again, while peers stop, start and lose touch. Every
 // subscription must keep its order through these changes, and each topic must work for all afterwards.
-#include "overlay/order/strength.hpp"
-#include "overlay/wire/contract.hpp"
 #include "tests/sim/storm.hpp"
 
 #include <map>
@@ -37,18 +35,7 @@ class LifeStorm : public Storm {
     }
     const Contract contract = declared_.try_emplace(name, draw_contract()).first->second;
     if (wire::is_decided(contract)) decided_.insert(name);
-    const std::string kind = std::string{to_string(contract.order)} +
-                             (wire::is_decided(contract) ? ", uniform" : "") +
-                             (contract.durability == Durability::disk ? ", disk" : "");
-    attempt(node, "the declaration of " + name + " (" + kind + ")",
-            open_name_call(site.peer(node), name, contract, within));
-  }
-  template <class T>
-  void attempt(std::uint32_t node, const std::string& change, ApiCall<T> call) {
-    note(node, "begins " + change);
-    start_call<T>(site.peer(node), std::move(call), [this, node, change](const Result<T>& result) {
-      note(node, result ? "has done " + change : "has failed in " + change + ": " + result.error().detail);
-    });
+    declare(node, name, contract);
   }
 
   static bool is_refusal(const Seen& seen, const std::string& topic) {

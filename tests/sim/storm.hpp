@@ -4,6 +4,8 @@
 #pragma once
 
 #include "overlay/base/text.hpp"
+#include "overlay/order/strength.hpp"
+#include "overlay/wire/contract.hpp"
 #include "tests/sim/true_answers.hpp"
 
 #include <array>
@@ -39,12 +41,14 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
     Time ready_at = never, resumes_at = never;
   };
 
-  Storm() : TrueAnswers{{}, 0, {}} {
+  explicit Storm(bool has_outboxes = false)
+      : TrueAnswers{{}, 0, {}}, has_folders_{has_outboxes || GetParam() % 4 != 0} {
     for (std::uint32_t peer = 0; peer < peer_count; ++peer) {
       site.lifecycle().add_peer();
       if (peer < node_count && has_folders_) site.disks().add(peer);
       if (peer < node_count && !has_folders_) site.lifecycle().machine(peer).make_memory_node();
-      if (peer > node_count) site.lifecycle().make_leaf(peer);
+      if (is_leaf(peer)) site.lifecycle().make_leaf(peer);
+      if (is_leaf(peer) && has_outboxes) site.disks().add_outbox(peer);
     }
   }
 
@@ -56,6 +60,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   void note(std::uint32_t peer, const std::string& text) { story_.push_back({site.now(), peer, text}); }
   void print_story();
 
+  static bool is_leaf(std::uint32_t peer) { return peer > node_count; }
   std::uint32_t draw_peer() { return static_cast<std::uint32_t>(rng_.below(peers_.size())); }
   std::string draw_topic() { return topics.at(rng_.below(topics.size())); }
   [[nodiscard]] const Sent& sent_as(const SeenEvent& event) const { return sent_.at(std::stoul(event.text)); }
@@ -118,10 +123,11 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   void begin_publishing(std::uint32_t peer) {
     if (is_running(peer)) begin_publishing(peer, draw_topic());
   }
-  void begin_publishing(std::uint32_t peer, const std::string& name) {
+  void begin_publishing(std::uint32_t peer, const std::string& name,
+                        ReceiptLevel level = ReceiptLevel::by_contract) {
     Sent& sent = sent_.emplace_back(Sent{name, std::to_string(sent_.size()), peer});
     start_call<Topic>(site.peer(peer), open_name_call(site.peer(peer), sent.topic, std::nullopt, within),
-                      [this, &sent](const Result<Topic>& topic) {
+                      [this, &sent, level](const Result<Topic>& topic) {
                         if (!topic)
                           note(sent.peer, "cannot open " + sent.topic + ": " + topic.error().detail);
                         if (!topic || !peers_[sent.peer].is_up) return;
@@ -129,9 +135,23 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
                         note(sent.peer, "publishes " + sent.text + " to " + sent.topic);
                         if (const TopicRecord* record = record_at(sent.peer, sent.topic))
                           std::tie(sent.life, sent.genesis) = std::tie(record->tag, record->genesis_hash);
-                        if (auto made = TopicAccess::publish(*topic, bytes(sent.text), {}))
+                        if (auto made = TopicAccess::publish(*topic, bytes(sent.text), {.receipt = level}))
                           sent.awaited = *made;
                       });
+  }
+  void declare(std::uint32_t node, const std::string& name, const Contract& contract) {
+    const std::string kind = std::string{to_string(contract.order)} +
+                             (wire::is_decided(contract) ? ", uniform" : "") +
+                             (contract.durability == Durability::disk ? ", disk" : "");
+    attempt(node, "the declaration of " + name + " (" + kind + ")",
+            open_name_call(site.peer(node), name, contract, within));
+  }
+  template <class T>
+  void attempt(std::uint32_t node, const std::string& change, ApiCall<T> call) {
+    note(node, "begins " + change);
+    start_call<T>(site.peer(node), std::move(call), [this, node, change](const Result<T>& result) {
+      note(node, result ? "has done " + change : "has failed in " + change + ": " + result.error().detail);
+    });
   }
   void cut_off(const std::vector<std::uint32_t>& peers) {
     note(no_peer, "cut off: " + testing::PrintToString(peers));
@@ -176,7 +196,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   }
 
   Rng rng_{static_cast<std::uint64_t>(GetParam())};
-  const bool has_folders_ = GetParam() % 4 != 0;
+  const bool has_folders_;
   const bool is_hurried_ = GetParam() > hurried_seeds;
   std::vector<Process> peers_{peer_count};
   std::vector<Process> ended_;  // those with a subscription

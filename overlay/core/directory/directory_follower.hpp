@@ -12,7 +12,7 @@ class DirectoryFollower {
  public:
   DirectoryFollower(PeerContext& peer, TopicTable& topics, ReplicaManager& replicas, OrderChannels& channels,
                     ReplicaOpener& opener, RosterDriver& rosters, TopicManager& manager,
-                    PublishPath& publisher, Reconfigurator& reconfigurator)
+                    PublishPath& publisher, DiskOutbox& outbox, Reconfigurator& reconfigurator)
       : peer_{peer},
         topics_{topics},
         replicas_{replicas},
@@ -21,7 +21,7 @@ class DirectoryFollower {
         rosters_{rosters},
         manager_{manager},
         reconfigurator_{reconfigurator},
-        mover_{peer, replicas, manager, publisher} {}
+        mover_{peer, replicas, manager, publisher, outbox} {}
 
   void apply_changes(Time now);
 

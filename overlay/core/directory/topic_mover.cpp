@@ -140,6 +140,7 @@ void TopicMover::resume_stream(Time now, TopicState& topic, const Snapshot& snap
   topic.own_stream.note_held_back(snapshot.held_back);
   if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && !topic.ordering)
     topic.delivery.start_at(*own, snapshot.held_back, peer_.fx);
+  if (outbox_.adopt(now, topic, snapshot.own_batches)) return;
   for (const EventRef& batch : snapshot.own_batches)
     if (!publisher_.send(now, topic, batch, static_cast<bool>(topic.ordering))) return;
 }

@@ -5,7 +5,7 @@
 // repair.
 #pragma once
 
-#include "overlay/core/topics/publish_path.hpp"
+#include "overlay/core/outbox/disk_outbox.hpp"
 
 namespace boato {
 
@@ -14,8 +14,9 @@ namespace boato {
 
 class TopicMover {
  public:
-  TopicMover(PeerContext& peer, ReplicaManager& replicas, TopicManager& manager, PublishPath& publisher)
-      : peer_{peer}, replicas_{replicas}, manager_{manager}, publisher_{publisher} {}
+  TopicMover(PeerContext& peer, ReplicaManager& replicas, TopicManager& manager, PublishPath& publisher,
+             DiskOutbox& outbox)
+      : peer_{peer}, replicas_{replicas}, manager_{manager}, publisher_{publisher}, outbox_{outbox} {}
 
   // Destroys `old`. The winner's contract must be supported.
   void move(Time now, TopicState& old, const TopicRecord& winner);
@@ -33,6 +34,7 @@ class TopicMover {
   ReplicaManager& replicas_;
   TopicManager& manager_;
   PublishPath& publisher_;
+  DiskOutbox& outbox_;
 };
 
 }  // namespace boato

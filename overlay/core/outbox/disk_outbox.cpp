@@ -93,13 +93,17 @@ bool DiskOutbox::has_room(const TopicState& topic, bool for_little) const {
          (holds_back(topic) || publisher_.has_room(topic.tag, for_little));
 }
 
-bool DiskOutbox::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
-  BOATO_CHECK(first == next(last_accepted(topic)));
+OutboxLog& DiskOutbox::log_of(Time now, const TopicState& topic) {
   if (!entries_.contains(topic.tag))
     entries_.emplace(topic.tag, Entry{OutboxLog{journal_, peer_.self, topic.id, topic.name}});
   follow_topic(now, entries_.at(topic.tag));
+  return entries_.at(topic.tag).log;
+}
+
+bool DiskOutbox::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
+  BOATO_CHECK(first == next(last_accepted(topic)));
+  OutboxLog& log = log_of(now, topic);
   const bool waits = holds_back(topic);
-  OutboxLog& log = entries_.at(topic.tag).log;
   const bool names_predecessor = first == Seq{1} && is_plain_fifo(topic.contract());
   const EventRef bytes =
       publisher_.sign(now, topic, batch, first, names_predecessor ? log.predecessor() : std::nullopt);
@@ -107,6 +111,20 @@ bool DiskOutbox::publish(Time now, TopicState& topic, wire::BatchBuilder& batch,
   active_.insert(topic.tag);
   if (!waits) return publisher_.send(now, topic, log.take_next(peer_.slabs));
   deliver_locally(now, topic, bytes);
+  return true;
+}
+
+// The batches would otherwise overtake the streams of earlier boots, and a crash would leave a hole below the
+// later events of their own stream.
+bool DiskOutbox::adopt(Time now, TopicState& topic, std::span<const EventRef> batches) {
+  if (batches.empty() || !takes(topic)) return false;
+  OutboxLog& log = log_of(now, topic);
+  if (log.current() || log.has_moved_current()) return false;
+  for (const EventRef& batch : batches) log.append(batch);
+  active_.insert(topic.tag);
+  if (topic.ordering) return true;
+  topic.delivery.published(now, topic.multicast.own_tag(), log.current()->last);
+  topic.own_stream.note_held_back(log.current()->last);
   return true;
 }
 
@@ -257,7 +275,7 @@ bool DiskOutbox::advance(Time now, TopicTag own, Entry& entry) {
     }
     if (const TopicState* topic = topics_.find(tag); topic && topic->on_disk()) {
       if (log.front() == log.current())
-        log.release(Seq{topic->own_stream.last().raw() - topic->replication->settling.unsettled()});
+        settle_current(now, *topic, entry);
       else
         settle_earlier(now, *topic, entry);
       if (!entry.awaits_restore && moved_to(tag).value_or(tag) == own) send_backlog(now, *topic, entry);
@@ -333,35 +351,54 @@ void DiskOutbox::on(Time, const LinkInfo& from, const wire::Decided& message) {
   }
 }
 
+// A leader that lags could number the next stream first. The last event therefore stays until it has its
+// number, and the next process waits for it too.
+bool DiskOutbox::awaits_number(Time now, const TopicState& topic, Entry& entry) {
+  const OutboxLog::Backlog& stream = *entry.log.front();
+  const StreamTag tag = peer_.stream_tag(topic.id, {peer_.self.id, stream.sent_as()});
+  if (!topic.ordering || entry.decided[tag].raw() + stream.base().raw() >= stream.last.raw()) return false;
+  if (now < entry.ask_at) return true;
+  entry.ask_at = now + outbox_ask_every;
+  std::vector<LinkId> links;
+  for (const PeerId& replica : topic.replication->set.voters())
+    if (const LinkInfo* link = peer_.links.find(replica)) links.push_back(link->id);
+  if (!links.empty())
+    peer_.fx.send(links[peer_.rng.below(links.size())], Flow::control,
+                  wire::Decided{topic.tag, true, SingleHaveEntry{tag, {}, {}}.bytes()});
+  return true;
+}
+
+void DiskOutbox::settle_current(Time now, const TopicState& topic, Entry& entry) {
+  const Settling& settling = topic.replication->settling;
+  const Seq stored{topic.own_stream.last().raw() - settling.unsettled()}, last = entry.log.front()->last;
+  // The announcement of the number usually makes a question unnecessary.
+  if (stored < last) entry.ask_at = now + outbox_ask_every;
+  const bool keeps_last = stored >= last && settling.decided() < last && awaits_number(now, topic, entry);
+  entry.log.release(keeps_last ? seq_before(last) : stored);
+}
+
 void DiskOutbox::settle_earlier(Time now, const TopicState& topic, Entry& entry) {
   const OutboxLog::Backlog& stream = *entry.log.front();
   const StreamTag tag = peer_.stream_tag(topic.id, {peer_.self.id, stream.sent_as()});
   const auto unmoved = [&](Seq seq) { return Seq{seq.raw() + stream.base().raw()}; };
   const wire::ReplicaSet& replicas = topic.replication->set;
   std::vector<Seq> held;
-  std::vector<LinkId> links;
+  std::size_t linked = 0;
   for (const PeerId& replica : replicas.voters()) {
     const LinkInfo* link = peer_.links.find(replica);
-    held.push_back(link ? entry.held[{tag, links.emplace_back(link->id)}] : Seq{});
+    linked += link ? 1 : 0;
+    held.push_back(link ? entry.held[{tag, link->id}] : Seq{});
     if (link && peer_.links.is_sending(topic.tag, *link))
       entry.resend_at = std::max(entry.resend_at, now + outbox_resend_after);
   }
   std::ranges::sort(held, std::greater{});
   Seq stored = unmoved(held[replicas.quorum() - 1]);
-  if (stored < stream.sent && now >= entry.resend_at && links.size() >= replicas.quorum()) {
+  if (stored < stream.sent && now >= entry.resend_at && linked >= replicas.quorum()) {
     ++entry.resends;
     entry.resend_at = never;
     entry.log.rewind(stored);
   }
-  // A leader that lags could number the next stream first.
-  if (topic.ordering && stored >= stream.last && unmoved(entry.decided[tag]) < stream.last) {
-    stored = seq_before(stream.last);
-    if (now >= entry.ask_at && !links.empty()) {
-      entry.ask_at = now + outbox_ask_every;
-      peer_.fx.send(links[peer_.rng.below(links.size())], Flow::control,
-                    wire::Decided{topic.tag, true, SingleHaveEntry{tag, {}, {}}.bytes()});
-    }
-  }
+  if (stored >= stream.last && awaits_number(now, topic, entry)) stored = seq_before(stream.last);
   // Without a predecessor, a replica serves the streams in the order in which it has got them.
   if (unmoved(held.back()) >= stream.last) {
     entry.awaits_all_until = never;

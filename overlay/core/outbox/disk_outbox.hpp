@@ -34,6 +34,9 @@ class DiskOutbox {
   [[nodiscard]] bool takes(const TopicState& topic) const;
   [[nodiscard]] bool has_room(const TopicState& topic, bool for_little) const;
   bool publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
+  // Takes the signed batches with which this process's stream began while its topic was in memory. False: the
+  // caller must send them.
+  bool adopt(Time now, TopicState& topic, std::span<const EventRef> batches);
   [[nodiscard]] Seq last_accepted(const TopicState& topic) const;
   // Events that neither the store nor a quorum holds.
   [[nodiscard]] std::uint64_t unsafe_events(TopicTag tag) const;
@@ -52,7 +55,7 @@ class DiskOutbox {
     OutboxLog log;
     Seq reported{};  // as accepted
     bool holds_topic = false;
-    // Of the streams of earlier incarnations. A replica's word counts while its link lives.
+    // Of the streams of earlier incarnations. A replica's acknowledgement counts while its link lives.
     std::map<std::pair<StreamTag, LinkId>, Seq> held{};
     std::map<StreamTag, Seq> decided{};
     Time resend_at{}, ask_at{};
@@ -66,6 +69,7 @@ class DiskOutbox {
     [[nodiscard]] TopicTag destination() const { return tag_of(log.destination()); }
   };
 
+  OutboxLog& log_of(Time now, const TopicState& topic);
   // The outbox whose earlier streams go to this topic, or null.
   [[nodiscard]] Entry* sender_to(TopicTag topic);
   // An earlier topic of the name whose outbox has events for this one.
@@ -78,6 +82,9 @@ class DiskOutbox {
   [[nodiscard]] std::string obstacle(Time now, const Entry& entry) const;
   // False: the topic has nothing left in the outbox.
   bool advance(Time now, TopicTag own, Entry& entry);
+  // True while the last event of the oldest stream has no number. It asks a replica meanwhile.
+  bool awaits_number(Time now, const TopicState& topic, Entry& entry);
+  void settle_current(Time now, const TopicState& topic, Entry& entry);
   void settle_earlier(Time now, const TopicState& topic, Entry& entry);
   void send_backlog(Time now, const TopicState& topic, Entry& entry);
   void send_earlier(Time now, TopicState& topic, const EventRef& batch);
