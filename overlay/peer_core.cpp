@@ -295,7 +295,9 @@ std::size_t PeerCore::count_replicas_for(Time now, std::string_view name, Contra
 bool PeerCore::has_catalog_of(Time now, const PeerId& other, Time since) {
   const Step core = step(now);
   const LinkInfo* link = core->peer.links.find(other);
-  return link && core->peer.directory.check_against(now, link->id, since, core->peer.fx) &&
+  return link &&
+         core->peer.directory.check_against(now, link->id, since, core->peer.fx) ==
+             DirectoryCheck::Result::complete &&
          !core->access.is_fetching(link->id);
 }
 

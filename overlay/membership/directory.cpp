@@ -240,6 +240,7 @@ void Directory::report_full(const wire::StatementView& statement, TopicTag topic
 
 void Directory::on(Time now, const LinkInfo& from, const wire::TopicPush& m, Active active, Effects& fx) {
   merge_push(now, from, m, config_.lease_max, active, fx);
+  note_if_refused(from, m);
 }
 
 void Directory::on(Time now, const LinkInfo& from, const wire::LeasedTopicPush& m, Active active,
@@ -249,8 +250,10 @@ void Directory::on(Time now, const LinkInfo& from, const wire::LeasedTopicPush& 
     std::erase_if(fetches_, [&](const Fetch& f) { return f.topic == m.topic; });
     return;
   }
-  merge_push(now, from, {m.topic, m.version, m.statements},
-             std::min<Duration>(std::chrono::milliseconds{m.lease_ms}, config_.lease_max), active, fx);
+  const wire::TopicPush push{m.topic, m.version, m.statements};
+  merge_push(now, from, push, std::min<Duration>(std::chrono::milliseconds{m.lease_ms}, config_.lease_max),
+             active, fx);
+  note_if_refused(from, push);
 }
 
 void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush& m, Duration lease,
@@ -379,19 +382,30 @@ void Directory::on(Time now, const LinkInfo& from, const wire::TopicFetch& m, Ac
   }
 }
 
-bool Directory::check_against(Time now, LinkId link, Time since, Effects& fx) {
+DirectoryCheck::Result Directory::check_against(Time now, LinkId link, Time since, Effects& fx) {
   std::erase_if(checks_, [&](const auto& entry) {
     return entry.first == link ? entry.second.began() < since : entry.second.ask_at() + config_.young < now;
   });
   if (!checks_.contains(link)) checks_.try_emplace(link, now, static_cast<std::uint32_t>(rng_.next()));
   DirectoryCheck& check = checks_.at(link);
-  if (!check.is_complete() && now >= check.ask_at() && fetches_.size() <= many_differences) {
+  if (check.is_open() && now >= check.ask_at() && fetches_.size() <= many_differences) {
     std::array<std::byte, ranges_bytes_max> room;
     ByteWriter out{room};
     check.ask(now, out);
     fx.send(link, Flow::control, wire::DirectoryRanges{out.written()});
   }
-  return check.is_complete();
+  if (check.is_open()) return DirectoryCheck::Result::open;
+  return std::ranges::all_of(check.refused(), [&](std::uint64_t tag) { return at(TopicTag{tag}) != nullptr; })
+             ? DirectoryCheck::Result::complete
+             : DirectoryCheck::Result::some_refused;
+}
+
+void Directory::note_if_refused(const LinkInfo& from, const wire::TopicPush& m) {
+  const auto check = checks_.find(from.id);
+  wire::StatementView first;
+  if (check != checks_.end() && !at(m.topic) && wire::parse_statement(m.statements, first) &&
+      first.type == wire::StatementType::topic_genesis)
+    check->second.on_refused(m.topic.raw());
 }
 
 void Directory::on(Time now, const LinkInfo& from, const wire::DirectoryRanges& m, Active, Effects& fx) {

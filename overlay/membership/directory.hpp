@@ -167,8 +167,8 @@ class Directory {
   void set_compared(bool compared) { compared_ = exchanged_ = compared; }
   // The first comparison has found so many differences that it may have left out others.
   [[nodiscard]] bool is_catching_up() const { return is_catching_up_; }
-  // Whether this peer knows all topics that the link's peer had at `since`. Repeat the call until it does.
-  [[nodiscard]] bool check_against(Time now, LinkId link, Time since, Effects& fx);
+  // Whether this peer knows all topics that the link's peer had at `since`. Repeat an open check.
+  [[nodiscard]] DirectoryCheck::Result check_against(Time now, LinkId link, Time since, Effects& fx);
   [[nodiscard]] std::span<const DirectoryChange> changes() const { return changes_; }
   void clear_changes() { changes_.clear(); }
   void check_invariants() const;
@@ -193,6 +193,7 @@ class Directory {
   [[nodiscard]] TopicRecord* at(TopicTag topic) const;
   void merge_push(Time now, const LinkInfo& from, const wire::TopicPush& m, Duration lease, Active active,
                   Effects& fx);
+  void note_if_refused(const LinkInfo& from, const wire::TopicPush& m);
   void report_full(const wire::StatementView& statement, TopicTag topic, Effects& fx) const;
   [[nodiscard]] bool add_tombstone(Time now, TopicRecord* record, Active active, Effects& fx);
   // directory_standing.cpp

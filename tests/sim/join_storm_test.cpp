@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // New nodes join the only node of an overlay, while it and they crash and start within milliseconds. None of
 // them may call the topic of that first node absent.
+#include "overlay/fleet/node_register.hpp"
 #include "tests/sim/storm.hpp"
 
 namespace boato::sim {
@@ -55,6 +56,38 @@ TEST_P(JoinStorm, DeniesNoTopicOfTheFirstNode) {
     if (!is_up_.at(node)) continue;
     EXPECT_TRUE(site.await(node, find_name_call(site.peer(node), "t", within))) << node;
   }
+}
+
+class FullDirectories : public TrueAnswers {
+ protected:
+  static constexpr std::size_t records_max = 6;
+  static CoreConfig small_directory() {
+    CoreConfig config;
+    config.directory.records_max = records_max;
+    return config;
+  }
+  FullDirectories() : TrueAnswers{small_directory()} {}
+};
+
+// The new node fills its directory from a node whose topics differ from those of the oldest node.
+TEST_F(FullDirectories, DoNotHoldUpAnAdmission) {
+  site.cut_off({2});
+  site.pass(seconds{30});
+  std::vector<Result<Topic>> in_use;
+  for (const std::uint32_t node : {0U, 2U})
+    for (std::size_t index = 0; index < records_max; ++index)
+      in_use.push_back(open(node, std::to_string(node) + "/" + std::to_string(index) + "/t"));
+  const std::uint32_t newcomer = site.lifecycle().add_peer();
+  site.disks().add(newcomer);
+  site.cut_off({2, newcomer});
+  site.lifecycle().seeds().fix(newcomer, {address_of(2)});
+  site.lifecycle().start(newcomer);
+  site.pass(seconds{10});
+  site.cut_off({});
+
+  const PeerCore& core = site.peer(newcomer).engine->core();
+  EXPECT_TRUE(site.await([&] { return core.nodes().find(core.self().id)->seniority > 0; }));
+  EXPECT_EQ(core.directory().find("0/0/t"), nullptr);
 }
 
 }  // namespace

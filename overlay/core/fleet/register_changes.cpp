@@ -8,7 +8,6 @@ namespace {
 
 constexpr std::size_t nodes_for_full_replication = 3;
 constexpr Duration stop_delay_max = std::chrono::seconds{2};
-constexpr Duration directory_checked_within = std::chrono::seconds{30};
 
 }  // namespace
 
@@ -34,7 +33,7 @@ void RegisterChanges::advance(Time now) {
   for (const auto& [id, other] : peer_.nodes.all())
     if (founds && other.stores && (other.up() || (other.down() && !node->is_founder()))) asked.push_back(id);
   if (founds ? std::ranges::all_of(asked, agrees) : electorate.has_majority(agrees)) {
-    if (node->id == peer_.self.id && !founds && !has_directory(now)) return;
+    if (node->id == peer_.self.id && !founds && !advance_directory_check(now)) return;
     change_.reset();
     if (node->id == peer_.self.id) return own_.admit(now);
     return peer_.nodes.remark(now, *node, wire::NodeVerdict::forgotten);
@@ -47,7 +46,8 @@ void RegisterChanges::advance(Time now) {
 }
 
 // Admitted nodes can form a majority without the older ones, and would then deny the topics that they lack.
-bool RegisterChanges::has_directory(Time now) {
+// A directory that is full, or rejects a record, cannot do better by waiting.
+bool RegisterChanges::advance_directory_check(Time now) {
   const auto is_admitted = [&](const auto& entry) {
     return entry.first != peer_.self.id && entry.second.is_storage_node() && entry.second.seniority > 0;
   };
@@ -57,12 +57,10 @@ bool RegisterChanges::has_directory(Time now) {
     if (id != peer_.self.id && node.seniority > 0 && peer_.links.find(id) &&
         (!oldest || node.seniority < oldest->seniority))
       oldest = &node;
-  change_->checks_since = oldest ? std::min(change_->checks_since, now) : never;
-  if (!oldest) return false;
-  // A directory that is full, or refuses a record, never passes the check.
-  if (now - change_->checks_since >= directory_checked_within) return true;
-  return peer_.directory.exchanged() &&
-         peer_.directory.check_against(now, peer_.links.find(oldest->id)->id, peer_.started, peer_.fx);
+  change_->checks_directory = oldest != nullptr;
+  return oldest && peer_.directory.exchanged() &&
+         peer_.directory.check_against(now, peer_.links.find(oldest->id)->id, peer_.started, peer_.fx) !=
+             DirectoryCheck::Result::open;
 }
 
 void RegisterChanges::on(Time now, const LinkInfo& from, const wire::VoteReply& reply) {

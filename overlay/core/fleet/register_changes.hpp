@@ -22,7 +22,7 @@ class RegisterChanges {
   // Continues the change that is open, or starts the admission.
   void advance(Time now);
   // Only this node's directory still holds up its admission.
-  [[nodiscard]] bool awaits_directory() const { return change_ && change_->checks_since != never; }
+  [[nodiscard]] bool awaits_directory() const { return change_ && change_->checks_directory; }
   // Also looks for a node to forget. Call it every second.
   void sweep(Time now);
   // True while the stop of this node would cost the storage nodes their majority, and a change can prevent
@@ -35,11 +35,12 @@ class RegisterChanges {
     PeerId node;
     std::uint64_t entry = 0, electorate = 0;  // the hashes that the round is about
     VoteRound round{};
-    Time checks_since = never;  // when the admission began to wait for the check of the directory
+    bool checks_directory = false;
   };
 
   [[nodiscard]] bool is_wanted(const NodeEntry& node) const;
-  [[nodiscard]] bool has_directory(Time now);
+  // True when the check has ended, or none is needed.
+  [[nodiscard]] bool advance_directory_check(Time now);
   [[nodiscard]] bool has_majority_without_self(Time now) const;
   [[nodiscard]] bool is_oldest_up(Time now) const;
   [[nodiscard]] Duration grace_of(const NodeEntry& node, bool is_majority_thin) const;
