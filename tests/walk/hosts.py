@@ -135,6 +135,10 @@ class Hosts:
             self.replace_data(node, "restored folder", put_back)
 
     def forget_the_lost(self):
-        """Nodes wait ten minutes for a host that is down, unless the operator says that it will not return."""
-        for peer in sorted(self.wiped | {self.cluster.nodes[name].run.peer for name in self.cluster.gone}):
+        """Nodes wait ten minutes for a host that is down, unless the operator says that it will not return.
+
+        A host without a data folder has had another identity in each run.
+        """
+        runs = [run for name in self.cluster.gone for run in self.cluster.nodes[name].runs]
+        for peer in sorted(self.wiped | {run.peer for run in runs if run.peer}):
             self.ask(None, "forget", peer)
