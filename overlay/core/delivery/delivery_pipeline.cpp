@@ -49,6 +49,16 @@ bool has_missed_first_log(const PeerContext& peer, const TopicState& topic, std:
          generation > wire::least_generation(1, std::ranges::max(record->founder_incarnations));
 }
 
+// The register may have reported the end of a node before the roster had its entry.
+void stop_awaiting_ended_nodes(const PeerContext& peer, TopicState& topic) {
+  PossibleHolders& holders = topic.multicast.judge().holders();
+  for (const PeerId& id : topic.awaited_peers()) {
+    const NodeEntry* node = peer.nodes.find(id);
+    const MemberRecord* entry = holders.entry_of(id);
+    if (node && entry && node->has_ended() && node->incarnation >= entry->incarnation) holders.on_ended(id);
+  }
+}
+
 // Start positions omit the last events of a crashed publisher, which no quorum has stored. Such events may be
 // older than the subscription.
 bool follows_uncommitted(TopicState& topic, const LinkTable& links, StreamIndex stream, const StreamKey& key,
@@ -321,6 +331,7 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
         return topic.multicast.is_cause_lost(now, cause.stream, cause.seq, peer_.fx);
       },
       peer_.fx);
+  stop_awaiting_ended_nodes(peer_, topic.application_topic());
   report_wait(topic.application_topic());
   // A uniform causal topic hides its numbers, so its queue skips expired first ones without a gap.
   const TotalOrder* hidden = wire::is_total(topic.contract().order) ? nullptr : topic.delivery.total();
@@ -333,13 +344,6 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
 
 void DeliveryPipeline::report_wait(TopicState& topic) {
   const std::vector<PeerId> awaited = topic.awaited_peers();
-  // The register may have reported the end of a node before the roster had its entry.
-  PossibleHolders& holders = topic.multicast.judge().holders();
-  for (const PeerId& id : awaited) {
-    const NodeEntry* node = peer_.nodes.find(id);
-    const MemberRecord* entry = holders.entry_of(id);
-    if (node && entry && node->has_ended() && node->incarnation >= entry->incarnation) holders.on_ended(id);
-  }
   if (!topic.progress.begins_to_wait(!awaited.empty()) || !topic.uses.delivers()) return;
   peer_.fx.tell({TopicNotice::Kind::lagging, topic.tag, awaited.front(), topic.delivery.held().events,
                  "waiting for events that unreachable peers may hold: " + peer_.nodes.names_of(awaited)});
