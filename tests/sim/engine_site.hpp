@@ -60,10 +60,10 @@ class EngineSite {
     if (peers.empty()) world_.end_partition(no_peer);
   }
   void reset_connections() { world_.network().transport().cut_some(world_.now(), 1.0); }
-  // It also gives each peer a step, for what the test has done to it directly.
+  // It also gives each running peer a step, for what the test has done to it directly.
   void pass(Duration span) {
     for (const SimPeer& each : world_.peers())
-      if (each.up()) world_.finish_step(each.index());
+      if (each.up() && !each.paused()) world_.finish_step(each.index());
     world_.run_until(world_.now() + span);
   }
   // The blocking form of a call, in virtual time.

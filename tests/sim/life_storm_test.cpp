@@ -146,9 +146,9 @@ INSTANTIATE_TEST_SUITE_P(Hurried, LifeStorm, testing::ValuesIn(storm_seeds(40, h
 // A leaf alone knows of a removal (1308), or has followed two lives of a name (2012).
 // A publisher has seen no subscriber (1599). A run of numbers repeats a publisher's events (1520).
 // A subscriber misses a whole log (3519), or has had its gap before the replicas have answered (3878).
-// A replica dates an event that it has copied (3846).
+// A replica dates an event that it has copied (3846), or has copied a log whose first events are lost (2688).
 INSTANTIATE_TEST_SUITE_P(Saved, LifeStorm,
-                         testing::Values(149, 162, 230, 1308, 1520, 1599, 1806, 2012, 3519, 3846, 3878,
+                         testing::Values(149, 162, 230, 1308, 1520, 1599, 1806, 2012, 2688, 3519, 3846, 3878,
                                          100662));
 
 TEST_P(LifeStorm, KeepsTheOrderAndLeavesWorkingTopics) {

@@ -36,7 +36,7 @@ class Participation {
   }
   // Batches are accepted, with or without start positions.
   [[nodiscard]] bool receiving() const { return phase_ != Phase::idle; }
-  // Batches are accepted, but the start positions are unknown, so no hole is repaired yet.
+  // Batches are accepted, but the start positions are still unknown.
   [[nodiscard]] bool starting() const { return phase_ == Phase::starting; }
   // Every event above the start positions must be delivered or reported as a gap.
   [[nodiscard]] bool started() const { return phase_ == Phase::started; }
