@@ -177,6 +177,7 @@ if(BOATO_BUILD_TESTS)
     sim/outbox_storm_test.cpp
     sim/restart_storm_test.cpp
     sim/storm.cpp
+    sim/work_storm_test.cpp
     sim/true_absences_test.cpp
     sim/true_answers_test.cpp
     sim/true_starts_test.cpp

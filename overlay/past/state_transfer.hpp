@@ -37,6 +37,7 @@ class StateTransfer {
   [[nodiscard]] bool lacks_list() const { return context_.log.kept().list.copied < list_end_; }
   [[nodiscard]] std::vector<PeerId> sources() const { return witnesses_.sources(); }
   [[nodiscard]] bool needs_recovery() const { return witnesses_.majority_is_lost(); }
+  [[nodiscard]] const Witnesses& witnesses() const { return witnesses_; }
   [[nodiscard]] std::uint64_t number() const { return number_; }
 
   // False: the message is malformed.

@@ -57,6 +57,14 @@ class Witnesses {
     return on_disk_ && (has_lost(present_) || (has_lost(former_) && !suffice()));
   }
 
+  // Every replica has answered or is gone, and the answers do not suffice.
+  template <class Predicate>
+  [[nodiscard]] bool are_exhausted(const Predicate& is_gone) const {
+    return !suffice() && std::ranges::all_of(to_ask(), [&](const PeerId& peer) {
+      return state_of(peer) != CopyState::none || is_gone(peer);
+    });
+  }
+
   // The replicas whose next answer can add evidence.
   [[nodiscard]] std::vector<PeerId> to_ask() const {
     std::vector<PeerId> peers;

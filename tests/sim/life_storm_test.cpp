@@ -22,6 +22,7 @@ class LifeStorm : public Storm {
     contract.order = std::array{Order::fifo, Order::fifo, Order::causal, Order::total}.at(rng_.below(4));
     if (has_folders_ && rng_.chance(0.5)) contract.durability = Durability::disk;
     if (rng_.chance(0.2)) contract.reliability = Reliability::uniform;
+    if (is_mixed_) contract.replicas = std::array{1U, 3U, 3U, 5U}.at(rng_.below(4));
     return contract;
   }
   // A topic keeps its contract until a removal is tried.
@@ -109,31 +110,45 @@ class LifeStorm : public Storm {
     return false;
   }
   // A removal or another declaration ends the promise, so only the events of the last genesis count.
-  void judge_promises(const Process& process) {
+  std::vector<std::string> broken_promises(const Process& process) {
+    std::vector<std::string> broken;
     for (const Sent& sent : sent_) {
       const TopicRecord* last = record_at(0, sent.topic);
-      if (!last || sent.genesis != last->genesis_hash || sent.confirmed == never ||
+      if (!process.heard || !last || sent.genesis != last->genesis_hash || sent.confirmed == never ||
           !pattern_takes(process.pattern, sent.topic))
         continue;
       const bool has_come = std::ranges::count(process.heard->events, sent.text) > 0;
       const bool is_on_disk = last->contract.durability == Durability::disk;
       // A new generation in memory numbers the cached events again.
-      if (sent.confirmed < process.called - seconds{1} && (is_on_disk || last->replicas.empty())) {
-        EXPECT_FALSE(has_come) << sent.text << " is old in " << sent.topic;
-      }
-      if (has_folders_ && sent.began > ready_since(process, sent.topic)) {
-        EXPECT_TRUE(has_come ||
-                    (is_on_disk ? is_late_start(process, sent) : has_gap_for(*process.heard, sent)))
-            << sent.text << " is lost in " << sent.topic;
-      }
+      if (has_come && is_old(process, sent) && (is_on_disk || last->replicas.empty()))
+        broken.push_back(sent.text + " is old in " + sent.topic);
+      if (!has_come && has_folders_ && sent.began > ready_since(process, sent.topic) &&
+          !(is_on_disk ? is_late_start(process, sent) : has_gap_for(*process.heard, sent)))
+        broken.push_back(sent.text + " is lost in " + sent.topic);
     }
+    return broken;
   }
-  void judge_late_events(const Process& process, std::size_t first) const {
-    for (std::size_t index = first; index < sent_.size(); ++index) {
+  // Guarantees, without replicas: if the subscriber's clock "is ahead, the first new events may become a
+  // `late_start` gap". The clock of a leaf's parent counts too.
+  bool seems_old(const Process& process, const Sent& sent) {
+    const auto is_ahead = [&](const Process& each) {
+      return each.clock > sent.clock && (each.peer == process.peer || is_leaf(process.peer));
+    };
+    return std::ranges::any_of(peers_, is_ahead) && record_at(0, sent.topic)->replicas.empty() &&
+           std::ranges::any_of(process.heard->items, [&](const Seen& seen) {
+             const auto* gap = std::get_if<Gap>(&seen.item);
+             return gap && gap->cause == "late_start" && gap->topic == sent.topic && seen.at >= sent.began;
+           });
+  }
+  std::vector<std::string> lacking_events(const Process& process, std::size_t first) {
+    std::vector<std::string> lacking;
+    for (std::size_t index = first; process.heard && index < sent_.size(); ++index) {
       const Sent& sent = sent_[index];
-      if (!pattern_takes(process.pattern, sent.topic)) continue;
-      EXPECT_THAT(process.heard->events, testing::Contains(sent.text)) << "of " << sent.topic;
+      if (pattern_takes(process.pattern, sent.topic) && !seems_old(process, sent) &&
+          std::ranges::count(process.heard->events, sent.text) == 0)
+        lacking.push_back(sent.text + " is lost in " + sent.topic);
     }
+    return lacking;
   }
 
   std::map<std::string, Contract> declared_;
@@ -141,15 +156,17 @@ class LifeStorm : public Storm {
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, LifeStorm, testing::ValuesIn(storm_seeds(40)));
 INSTANTIATE_TEST_SUITE_P(Hurried, LifeStorm, testing::ValuesIn(storm_seeds(40, hurried_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, LifeStorm, testing::ValuesIn(storm_seeds(40, mixed_seeds)));
 // A declaration revives a removed topic (162, 230), which a publisher has already opened (100662).
 // A leaf's parent has joined a new topic late (149), or has streams that a replica lacks (1806).
 // A leaf alone knows of a removal (1308), or has followed two lives of a name (2012).
+// The clock of a leaf's parent is wrong when a topic begins (200586).
 // A publisher has seen no subscriber (1599). A run of numbers repeats a publisher's events (1520).
 // A subscriber misses a whole log (3519), or has had its gap before the replicas have answered (3878).
 // A replica dates an event that it has copied (3846), or has copied a log whose first events are lost (2688).
 INSTANTIATE_TEST_SUITE_P(Saved, LifeStorm,
                          testing::Values(149, 162, 230, 1308, 1520, 1599, 1806, 2012, 2688, 3519, 3846, 3878,
-                                         100662));
+                                         100662, 200586));
 
 TEST_P(LifeStorm, KeepsTheOrderAndLeavesWorkingTopics) {
   start_all();
@@ -167,6 +184,12 @@ TEST_P(LifeStorm, KeepsTheOrderAndLeavesWorkingTopics) {
   for (std::uint32_t peer = 0; peer < peer_count; ++peer)
     for (const char* topic : topics) begin_publishing(peer, topic);
   pass_seconds(150);  // The search for a lost cause takes a minute.
+  // No peer can see that a guest has crashed. Guarantees: "The wait for a member ends with the retention".
+  const auto waits = [&](const Process& process) {
+    return !(lacking_events(process, first_late).empty() && broken_promises(process).empty()) &&
+           !process.heard->waits.empty();
+  };
+  if (is_mixed_ && std::ranges::any_of(peers_, waits)) pass(minutes{11});
 
   for (std::size_t index = first_late; index < sent_.size(); ++index) {
     EXPECT_NE(sent_[index].confirmed, never)
@@ -177,8 +200,8 @@ TEST_P(LifeStorm, KeepsTheOrderAndLeavesWorkingTopics) {
     SCOPED_TRACE(peer);
     if (!peers_[peer].heard) continue;
     judge_items(peers_[peer]);
-    judge_promises(peers_[peer]);
-    judge_late_events(peers_[peer], first_late);
+    EXPECT_THAT(broken_promises(peers_[peer]), IsEmpty());
+    EXPECT_THAT(lacking_events(peers_[peer], first_late), IsEmpty());
   }
 }
 

@@ -12,7 +12,7 @@ class NameStorm : public Storm {
     SCOPED_TRACE(sent.topic + " " + sent.text);
     const Heard& heard = *process.heard;
     const auto copies = std::ranges::count(heard.events, sent.text);
-    EXPECT_LE(copies, sent.confirmed < process.called - seconds{1} ? 0 : 1);
+    EXPECT_LE(copies, is_old(process, sent) ? 0 : 1);
     // A node without a data folder that restarts alone cannot tell that it belongs to an overlay.
     if (!has_folders_ || sent.confirmed == never || sent.began <= process.ready_at) return;
     const auto covers = [&](const auto& gap) {
@@ -23,6 +23,7 @@ class NameStorm : public Storm {
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, NameStorm, testing::ValuesIn(storm_seeds(120)));
 INSTANTIATE_TEST_SUITE_P(Hurried, NameStorm, testing::ValuesIn(storm_seeds(40, hurried_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, NameStorm, testing::ValuesIn(storm_seeds(40, mixed_seeds)));
 // A leaf's parent forgets the topic (345, 817), or loses touch with the publisher (511, 1431). The
 // publisher's links are reset (1991), it is unknown to the subscriber (1954, 2086), or a silent member
 // returns (1463).
@@ -39,6 +40,8 @@ TEST_P(NameStorm, GivesEachEventOnceOrAGap) {
   cut_off({});
   start_all();
   pass_seconds(300);
+  // No peer can see that a guest has crashed. Guarantees: "The wait for a member ends with the retention".
+  if (is_mixed_) pass(minutes{6});
 
   for (std::uint32_t peer = 0; peer < peers_.size(); ++peer) {
     SCOPED_TRACE(std::to_string(peer) + " " + peers_[peer].pattern);

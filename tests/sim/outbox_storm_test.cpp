@@ -69,6 +69,7 @@ class OutboxStorm : public Storm {
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, OutboxStorm, testing::ValuesIn(storm_seeds(30)));
 INSTANTIATE_TEST_SUITE_P(Hurried, OutboxStorm, testing::ValuesIn(storm_seeds(30, hurried_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, OutboxStorm, testing::ValuesIn(storm_seeds(30, mixed_seeds)));
 // A stream begins in an implicit topic, and its leaf ends before the replicas have confirmed it (54, 583).
 // A leaf crashes when its events are stored, but have no numbers yet (100588).
 INSTANTIATE_TEST_SUITE_P(Saved, OutboxStorm, testing::Values(54, 583, 100588));

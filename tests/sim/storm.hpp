@@ -14,6 +14,9 @@ namespace boato::sim {
 
 // A seed above this one takes eight times as many steps in a second, and also suspends peers.
 inline constexpr int hurried_seeds = 100'000;
+// Above this one, only some nodes have a data folder, the program is a guest that comes and goes, and clocks
+// may be wrong. Half of these seeds are hurried.
+inline constexpr int mixed_seeds = 200'000;
 
 // The first `count` seeds above `after`. For a campaign, BOATO_STORM_SEEDS gives another count.
 std::vector<int> storm_seeds(int count, int after = 0);
@@ -31,10 +34,12 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
     Receipt receipt{};
     TopicTag life{};  // with the genesis: the topic as the publisher knew it
     Digest genesis{};
+    Duration clock{};
   };
   struct Process {
     bool is_up = false;
     std::uint32_t peer = 0;
+    Duration clock{};  // ahead of the true time
     std::string pattern{};
     Time called{};
     const Heard* heard = nullptr;
@@ -45,8 +50,11 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
       : TrueAnswers{{}, 0, {}}, has_folders_{has_outboxes || GetParam() % 4 != 0} {
     for (std::uint32_t peer = 0; peer < peer_count; ++peer) {
       site.lifecycle().add_peer();
-      if (peer < node_count && has_folders_) site.disks().add(peer);
-      if (peer < node_count && !has_folders_) site.lifecycle().machine(peer).make_memory_node();
+      if (peer < node_count)
+        has_folder_.at(peer) = has_folders_ && (!is_mixed_ || peer == 0 || rng_.chance(0.6));
+      if (peer < node_count && has_folder_.at(peer)) site.disks().add(peer);
+      if (peer < node_count && !has_folder_.at(peer)) site.lifecycle().machine(peer).make_memory_node();
+      if (is_guest(peer)) site.lifecycle().machine(peer).make_guest();
       if (is_leaf(peer)) site.lifecycle().make_leaf(peer);
       if (is_leaf(peer) && has_outboxes) site.disks().add_outbox(peer);
     }
@@ -61,6 +69,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   void print_story();
 
   static bool is_leaf(std::uint32_t peer) { return peer > node_count; }
+  [[nodiscard]] bool is_guest(std::uint32_t peer) const { return is_mixed_ && peer == node_count; }
   std::uint32_t draw_peer() { return static_cast<std::uint32_t>(rng_.below(peers_.size())); }
   std::string draw_topic() { return topics.at(rng_.below(topics.size())); }
   [[nodiscard]] const Sent& sent_as(const SeenEvent& event) const { return sent_.at(std::stoul(event.text)); }
@@ -73,6 +82,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
     if (!process.is_up || !process.heard || !process.heard->is_subscribed) return false;
     const PeerCore& core = site.peer(peer).engine->core();
     if (!has_wildcard(process.pattern)) return process.heard->is_ready;
+    if (is_guest(peer) && !core.joined()) return false;
     return std::ranges::all_of(topics, [&](const char* topic) {
       const TopicRecord* record = core.directory().find(topic);
       return !record || core.topic_ready(record->tag);
@@ -97,12 +107,21 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
     }
   }
 
+  Duration draw_clock() {
+    if (!is_mixed_ || GetParam() % 3 != 0 || !rng_.chance(0.3)) return {};
+    return seconds{std::array{-3600, -90, 90, 3600}.at(rng_.below(4))};
+  }
   void start(std::uint32_t peer) {
     if (peers_[peer].is_up) return;
-    if (!has_folders_ && peer < node_count) site.lifecycle().replace_key(peer);
+    if (is_guest(peer) || (peer < node_count && !has_folder_.at(peer))) site.lifecycle().replace_key(peer);
+    if (is_guest(peer))
+      site.lifecycle().seeds().fix(peer, {address_of(static_cast<std::uint32_t>(rng_.below(node_count)))});
+    const Duration clock = draw_clock();
+    if (is_mixed_) site.lifecycle().skew_clock(peer, clock, 0);
     site.lifecycle().start(peer);
-    Process& process = peers_[peer] = {.is_up = true, .peer = peer, .called = site.now()};
-    note(peer, "starts as " + to_text(site.peer(peer).id).substr(0, 12));
+    Process& process = peers_[peer] = {.is_up = true, .peer = peer, .clock = clock, .called = site.now()};
+    note(peer, "starts as " + to_text(site.peer(peer).id).substr(0, 12) + ", clock " +
+                   std::to_string(clock / seconds{1}) + (site.disks().find(peer) ? "" : ", no folder"));
     if (peer < node_count && rng_.chance(0.6)) return;
     process.pattern = rng_.chance(0.7) ? "w/+" : draw_topic();
     note(peer, "subscribes to " + process.pattern);
@@ -132,6 +151,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
                           note(sent.peer, "cannot open " + sent.topic + ": " + topic.error().detail);
                         if (!topic || !peers_[sent.peer].is_up) return;
                         sent.began = site.now();
+                        sent.clock = peers_[sent.peer].clock;
                         note(sent.peer, "publishes " + sent.text + " to " + sent.topic);
                         if (const TopicRecord* record = record_at(sent.peer, sent.topic))
                           std::tie(sent.life, sent.genesis) = std::tie(record->tag, record->genesis_hash);
@@ -161,7 +181,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   void take_random_step() {
     const std::uint32_t peer = draw_peer();
     const std::uint64_t action = rng_.below(14);
-    if (action < 3 && (peer < node_count || rng_.chance(0.2))) end(peer, action == 0);
+    if (action < 3 && (peer < node_count || is_guest(peer) || rng_.chance(0.2))) end(peer, action == 0);
     if (action < 7 && (action > 2 || rng_.chance(0.7))) start(peer);
     if (action > 6 && action < 11) begin_publishing(peer);
     const std::uint32_t other = action == 11 ? draw_peer() : 0;
@@ -188,6 +208,11 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   [[nodiscard]] bool is_running(std::uint32_t peer) const {
     return peers_[peer].is_up && peers_[peer].resumes_at == never;
   }
+  // Guarantees: an old event may count as new if its "time lies after the call, by clocks that differ".
+  static bool is_old(const Process& process, const Sent& sent) {
+    const Duration lead = std::max(sent.clock - process.clock, Duration{0});
+    return sent.confirmed != never && sent.confirmed + lead < process.called - seconds{1};
+  }
   void start_all() {
     for (std::uint32_t peer = 0; peer < peer_count; ++peer) start(peer);
   }
@@ -197,7 +222,9 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
 
   Rng rng_{static_cast<std::uint64_t>(GetParam())};
   const bool has_folders_;
-  const bool is_hurried_ = GetParam() > hurried_seeds;
+  const bool is_mixed_ = GetParam() > mixed_seeds;
+  const bool is_hurried_ = is_mixed_ ? GetParam() % 8 < 4 : GetParam() > hurried_seeds;
+  std::array<bool, node_count> has_folder_{};
   std::vector<Process> peers_{peer_count};
   std::vector<Process> ended_;  // those with a subscription
   std::vector<Time> node_ends_;

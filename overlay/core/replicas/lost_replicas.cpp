@@ -35,14 +35,17 @@ bool seems_lost(Time now, const PeerContext& peer, const TopicState& topic, cons
          has_left_unlisted(now, peer, topic, record, replica);
 }
 
-// The log may name a voter that the topic's record does not name yet.
+// The log may name a voter that the topic's record does not name yet. If it has restarted, it votes only when
+// it has copied the topic again, which needs a majority that may no longer exist.
 std::vector<PeerId> with_lost_newcomers(std::vector<PeerId> lost, const PeerContext& peer,
                                         const TopicState& topic) {
+  const auto is_lost = [&](const Seat& seat) {
+    const LinkInfo* link = peer.links.find(seat.peer);
+    return link ? link->incarnation != seat.life : peer.nodes.is_gone(seat.peer);
+  };
   if (const Seats* newest = topic.voter() ? topic.voter()->newest_configuration() : nullptr)
     for (const Seat& seat : newest->voters)
-      if (!topic.replication->set.has(seat.peer) && !peer.links.find(seat.peer) &&
-          peer.nodes.is_gone(seat.peer))
-        lost.push_back(seat.peer);
+      if (!topic.replication->set.has(seat.peer) && is_lost(seat)) lost.push_back(seat.peer);
   return lost;
 }
 
@@ -57,6 +60,15 @@ void add_departed_voters(Time now, const PeerContext& peer, const TopicState& to
     if (!peer.links.find(voter) && std::ranges::count(lost, voter) == 0 &&
         has_said_farewell(topic, record, voter))
       lost.push_back(voter);
+}
+
+// The former replicas have lost their majority before any present one had copied the topic from them.
+bool has_lost_former_majority(const PeerContext& peer, const TopicState& topic) {
+  const auto is_gone = [&](const PeerId& replica) {
+    return !peer.links.find(replica) && peer.nodes.is_gone(replica);
+  };
+  return !topic.replication->is_whole() && !topic.replication->lost && topic.history_server &&
+         topic.history_server->transfer && topic.history_server->transfer->witnesses().are_exhausted(is_gone);
 }
 
 }  // namespace
@@ -80,10 +92,9 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
   if (topic.on_disk() || !peer.bootstrapped()) return;
   std::vector<PeerId> absent = with_lost_newcomers(lost, peer, topic);
   add_departed_voters(now, peer, topic, *record, absent);
-  if (absent.empty()) return;
-  if (topic.voter() && r.set.has(peer.self.id) && topic.voter()->is_deadlocked(absent)) {
+  if (!absent.empty() && topic.voter() && r.set.has(peer.self.id) && topic.voter()->is_deadlocked(absent)) {
     survivor = peer.self.id;
-  } else if (r.set.size() - lost.size() >= r.set.quorum()) {
+  } else if (r.set.size() - lost.size() >= r.set.quorum() && !has_lost_former_majority(peer, topic)) {
     return;
   } else if (lost.size() == r.set.size()) {
     const wire::ReplicaSet chosen = replicas.placer().choose(now, *record, 1);

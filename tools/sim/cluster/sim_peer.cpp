@@ -42,6 +42,11 @@ void SimPeer::make_leaf() {
   self_.addresses = {};
 }
 
+void SimPeer::make_guest() {
+  self_.flags = (self_.flags | wire::flag_guest | wire::flag_no_inbound) & ~wire::flag_relay;
+  self_.addresses = {};
+}
+
 void SimPeer::add_outbox() {
   self_.flags |= wire::flag_outbox;
   self_.has_folder = true;

@@ -72,6 +72,8 @@ class SimPeer {
   // It has a record in the register, and is never a replica.
   void make_relay_node() { self_.role = NodeRole::relay; }
   void make_leaf();
+  // It joins for one command, and accepts no connections.
+  void make_guest();
   // The peer must be down for these two functions.
   void set_address(const Address& address);
   void set_last_incarnation(Incarnation last) { self_.incarnation = last; }

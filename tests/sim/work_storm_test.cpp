@@ -1,0 +1,217 @@
+// SPDX-License-Identifier: Apache-2.0
+// Peers create and use two queues, a consumer group and a map, while they stop, start and lose touch. What is
+// on disk must lose and repeat nothing, and everything must work for all afterwards.
+#include "node/engine/api/key_value.hpp"
+#include "node/engine/api/queue.hpp"
+#include "node/engine/api/queue_opening.hpp"
+#include "tests/sim/storm.hpp"
+
+#include <map>
+
+namespace boato::sim {
+namespace {
+
+class WorkStorm : public Storm {
+ protected:
+  static constexpr const char *in_memory = "in-memory", *durable = "on-disk", *grouped = "grouped";
+
+  struct Message {
+    std::string queue;
+    Time began{};
+    Duration clock{};  // of its producer
+    bool has_receipt = false, is_acknowledged = false;
+    int deliveries = 0;
+  };
+
+  template <class T>
+  void run(std::uint32_t peer, const std::string& what, ApiCall<T> call) {
+    note(peer, "begins to " + what);
+    start_call<T>(site.peer(peer), std::move(call), [this, peer, what](const Result<T>& result) {
+      if (!result) note(peer, "has failed to " + what + ": " + result.error().detail);
+    });
+  }
+  // Only a node creates. A name that exists must never be denied.
+  template <class T>
+  void note_opening(const std::string& name, Time began, const Result<T>& opened) {
+    if (opened && created_.try_emplace(name, site.now()).second) note(no_peer, name + " exists");
+    if (opened || opened.error().code != Errc::no_such || !has_folders_ || !created_.contains(name)) return;
+    EXPECT_LE(began, created_.at(name)) << name << " is denied";
+  }
+  ApiCall<Queue> open_queue(std::uint32_t peer, std::string name) {
+    std::optional<QueueOptions> options;
+    if (peer < node_count && (!created_.contains(name) || !has_folders_))
+      options = {.durability = name == durable ? Durability::disk : Durability::memory,
+                 .lease = seconds{2},
+                 .tries_max = 0};
+    const Time began = site.now();
+    auto queue = co_await queue_by_name_call(site.peer(peer), name, options, patience_);
+    note_opening(name, began, queue);
+    co_return queue;
+  }
+  void await_receipt(std::size_t index, const Result<boato::Publication>& sent) {
+    if (!sent) return;
+    TopicAccess::on_outcome(*sent, [this, index](const Result<Receipt>& receipt) {
+      messages_[index].has_receipt = receipt && receipt->reached != ReceiptLevel::accepted;
+      if (receipt) note(no_peer, "a receipt for m" + std::to_string(index));
+    });
+  }
+  ApiCall<void> put(std::uint32_t peer, std::size_t index) {
+    const std::string text = std::to_string(index), name = messages_[index].queue;
+    if (name == grouped) {
+      const std::optional<Contract> contract =
+          peer < node_count && has_folders_ ? std::optional{on_disk} : std::nullopt;
+      const auto topic = co_await open_name_call(site.peer(peer), name, contract, patience_);
+      if (!topic) co_return topic.error();
+      if (contract) created_.try_emplace(name, site.now());
+      await_receipt(index, TopicAccess::publish(*topic, bytes(text), {}));
+      co_return {};
+    }
+    const auto queue = co_await open_queue(peer, name);
+    if (!queue) co_return queue.error();
+    await_receipt(index, put_message(QueueAccess::handle(*queue), bytes(text), {}));
+    co_return {};
+  }
+  void begin_put(std::uint32_t peer, const std::string& queue) {
+    const std::size_t index = messages_.size();
+    messages_.push_back({queue, site.now(), peers_[peer].clock});
+    run(peer, "put m" + std::to_string(index) + " into " + queue, put(peer, index));
+  }
+  Message& on_delivery(std::uint32_t peer, const Event& event) {
+    Message& message = messages_.at(std::stoul(std::string{event.text()}));
+    note(peer, "gets m" + std::string{event.text()} + " from " + message.queue);
+    ++message.deliveries;
+    return message;
+  }
+  ApiCall<void> take(std::uint32_t peer, std::string name, int count) {
+    const auto queue = co_await open_queue(peer, name);
+    if (!queue) co_return queue.error();
+    for (; count > 0; --count) {
+      const Time began = site.now();
+      auto lease = co_await get_call(QueueAccess::handle(*queue), patience_);
+      if (!lease) co_return lease.error();
+      const std::string text{lease->event().text()};
+      const Message& message = on_delivery(peer, lease->event());
+      if (name == durable && message.is_acknowledged) {
+        EXPECT_LE(began, acknowledged_at_.at(text)) << "m" << text << " has come twice";
+      }
+      lease->ack([this, text](const Result<void>& done) {
+        if (done && acknowledged_at_.try_emplace(text, site.now()).second)
+          messages_.at(std::stoul(text)).is_acknowledged = true;
+      });
+    }
+    co_return {};
+  }
+  ApiCall<void> join_group(std::uint32_t peer) {
+    const auto handler = [this, peer](const Item& item) {
+      if (const auto* event = std::get_if<Event>(&item)) on_delivery(peer, *event);
+      const auto* status = std::get_if<Status>(&item);
+      if (status && status->kind == Status::Kind::ready) group_ready_ = std::min(group_ready_, site.now());
+    };
+    if (!created_.contains(grouped)) is_group_on_disk_ = false;
+    const SubscribeOptions options{.group = "g"};
+    auto member = co_await subscribe_name_call(site.peer(peer), grouped, options, handler);
+    if (!member) co_return member.error();
+    members_[peer] = std::move(*member);
+    co_return {};
+  }
+  ApiCall<void> use_key(std::uint32_t peer) {
+    const Time began = site.now();
+    const auto map = co_await open_keys_call(site.peer(peer), "map", peer < node_count, patience_);
+    if (!map) note_opening("map", began, map);
+    if (!map) co_return map.error();
+    const std::uint64_t least = revision_;
+    const auto found = co_await get_key_call(*map, "k", patience_);
+    if (!found && found.error().code != Errc::no_such) co_return found.error();
+    note_opening("map", began, map);  // Only this answer shows that the replicas have accepted the map.
+    const std::uint64_t seen = found ? found->number() : 0;
+    EXPECT_GE(seen, least) << "a stale read at " << peer;
+    revision_ = std::max(revision_, seen);
+    const PublishOptions options{.key = "k"};
+    const auto written = co_await write_key_call(*map, bytes("v"), options, seen, patience_);
+    if (!written) co_return written.error();
+    EXPECT_TRUE(successors_.emplace(seen, *written).second) << "two writes follow revision " << seen;
+    revision_ = std::max(revision_, *written);
+    co_return {};
+  }
+
+  [[nodiscard]] std::vector<std::string> queues() const {
+    if (has_folders_) return {in_memory, durable, grouped};
+    return {in_memory, grouped};
+  }
+  void work() {
+    const std::uint32_t peer = draw_peer();
+    const std::string queue = queues().at(rng_.below(queues().size()));
+    const std::uint64_t action = rng_.below(5);
+    if (!is_running(peer)) return;
+    if (action < 2) return begin_put(peer, queue);
+    if (action == 4 && has_folders_) return run(peer, "use the key", use_key(peer));
+    if (queue != grouped) return run(peer, "take from " + queue, take(peer, queue, 3));
+    if (members_.erase(peer) == 0) run(peer, "join the group", join_group(peer));
+  }
+  [[nodiscard]] bool is_owed(const Message& message) const {
+    return message.has_receipt &&
+           (message.queue == durable ||
+            (message.queue == grouped && is_group_on_disk_ && message.began > group_ready_));
+  }
+
+  // Guarantees, without replicas: if the subscriber's clock "is ahead, the first new events may become a
+  // `late_start` gap".
+  [[nodiscard]] bool may_seem_old(const Message& message) const {
+    return message.queue == grouped && !has_folders_ &&
+           std::ranges::any_of(peers_, [&](const Process& each) { return each.clock > message.clock; });
+  }
+
+  Duration patience_ = seconds{3};
+  std::deque<Message> messages_;
+  std::map<std::string, Time> created_, acknowledged_at_;
+  std::map<std::uint32_t, Subscription> members_;
+  Time group_ready_ = never;
+  bool is_group_on_disk_ = true;
+  std::uint64_t revision_ = 0;  // the newest one in any answer
+  std::map<std::uint64_t, std::uint64_t> successors_;
+};
+INSTANTIATE_TEST_SUITE_P(Seeds, WorkStorm, testing::ValuesIn(storm_seeds(20)));
+INSTANTIATE_TEST_SUITE_P(Hurried, WorkStorm, testing::ValuesIn(storm_seeds(20, hurried_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, WorkStorm, testing::ValuesIn(storm_seeds(20, mixed_seeds)));
+// A queue in memory loses its majority during a change of its voters, and the new voter restarts (200087,
+// 200255). Its former voters lose their majority just after the change (200408).
+INSTANTIATE_TEST_SUITE_P(Saved, WorkStorm, testing::Values(200087, 200255, 200408));
+
+TEST_P(WorkStorm, KeepsWhatIsOnDiskAndWorksAfterwards) {
+  start_all();
+  pass(milliseconds{100U << rng_.below(6)});
+
+  for (int step = 0; step < 50; ++step) {
+    work();
+    work();
+    take_random_step();
+  }
+  cut_off({});
+  start_all();
+  members_.clear();
+  patience_ = seconds{15};
+  pass_seconds(60);
+  run(node_count - 1, "join the group", join_group(node_count - 1));
+  pass_seconds(10);
+  const std::size_t first_late = messages_.size();
+  for (std::uint32_t peer = 0; peer < peer_count; ++peer) {
+    for (const std::string& queue : queues()) begin_put(peer, queue);
+    if (has_folders_) {
+      const auto used = site.await(peer, use_key(peer));
+      EXPECT_TRUE(used) << "no answer for the key at " << peer << ": " << used.error().detail;
+    }
+    pass_seconds(1);
+  }
+  for (const std::string& queue : queues())
+    if (queue != grouped) std::ignore = site.await(0, take(0, queue, 1000));
+  pass_seconds(60);
+
+  for (std::size_t index = 0; index < messages_.size(); ++index) {
+    const Message& message = messages_[index];
+    EXPECT_TRUE(message.deliveries > 0 || (index < first_late ? !is_owed(message) : may_seem_old(message)))
+        << "m" << index << " is lost in " << message.queue << (index < first_late ? "" : " after the storm");
+  }
+}
+
+}  // namespace
+}  // namespace boato::sim
