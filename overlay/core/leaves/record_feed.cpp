@@ -78,8 +78,10 @@ void RecordFeed::send_contacts(Time now, LinkId leaf, const TopicRecord& record)
 void RecordFeed::finish_step(Time now) {
   if (leaves_.empty()) return;
   std::map<TopicTag, bool> changed;  // true: in more than its contacts
-  for (const DirectoryChange& change : peer_.directory.changes())
+  for (const DirectoryChange& change : peer_.directory.changes()) {
     changed[change.topic] |= change.kind != DirectoryChange::Kind::contacts;
+    if (change.kind == DirectoryChange::Kind::added) note_new_record(change.topic);
+  }
   for (const auto& [tag, is_declaration] : changed) {
     const TopicRecord* record = peer_.directory.find(tag);
     if (!record) record = peer_.directory.find_removed(tag);
@@ -99,10 +101,18 @@ void RecordFeed::finish_step(Time now) {
   });
 }
 
-bool RecordFeed::has_pattern_for(const TopicRecord& record) const {
-  const auto reaches = [&](const std::string& pattern) { return pattern_reaches(pattern, record.name); };
-  return std::ranges::any_of(
-      leaves_, [&](const auto& leaf) { return std::ranges::any_of(leaf.second.patterns, reaches); });
+void RecordFeed::note_new_record(TopicTag tag) {
+  const TopicRecord* record = peer_.directory.find(tag);
+  if (!record || !is_informed_) return;
+  const auto reaches = [&](const std::string& pattern) { return pattern_reaches(pattern, record->name); };
+  const auto has_pattern = [&](const auto& leaf) {
+    return std::ranges::any_of(leaf.second.patterns, reaches);
+  };
+  if (std::ranges::none_of(leaves_, has_pattern)) return;
+  // A leaf joins at once, so an entry stays only if that leaf has gone.
+  constexpr std::size_t new_records_max = 4096;
+  if (new_for_patterns_.size() >= new_records_max) new_for_patterns_.erase(new_for_patterns_.begin());
+  new_for_patterns_.insert(tag);
 }
 
 std::vector<LinkId> RecordFeed::leaves() const {

@@ -21,7 +21,8 @@ class RecordFeed {
   void on(Time now, const LinkInfo& from, const wire::LeafWatch& message);
   // The links of the leaves whose parent this peer is.
   [[nodiscard]] std::vector<LinkId> leaves() const;
-  [[nodiscard]] bool has_pattern_for(const TopicRecord& record) const;
+  // True once if the topic's record has arrived while a leaf had a pattern for it.
+  [[nodiscard]] bool take_new_for_pattern(TopicTag tag) { return new_for_patterns_.erase(tag) > 0; }
   void on_link_down(LinkId link) { leaves_.erase(link); }
   // The leaf joins this topic by itself, so it needs its contacts.
   void send_contacts(Time now, LinkId leaf, const TopicRecord& record);
@@ -36,6 +37,7 @@ class RecordFeed {
     [[nodiscard]] bool needs_contacts(const TopicRecord& record) const;
   };
 
+  void note_new_record(TopicTag tag);
   void answer(Time now, LinkId link, const Leaf& leaf, std::string_view pattern);
   void push(Time now, LinkId link, const Leaf& leaf, const TopicRecord& record);
 
@@ -43,6 +45,7 @@ class RecordFeed {
   NameLookup& names_;
   std::map<LinkId, Leaf> leaves_;
   std::map<std::string, std::vector<LinkId>> unanswered_;
+  std::set<TopicTag> new_for_patterns_;
   bool is_informed_ = false;  // This peer has had the overlay's records.
 };
 

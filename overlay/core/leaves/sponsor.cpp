@@ -20,12 +20,6 @@ Duration stay_of(const TopicState& topic) {
   return std::max(wire::retention_in_caches(topic.contract()), 3 * orphan_check_every);
 }
 
-// A wrong clock only costs a repair, or causes a gap.
-bool seems_new(const TopicRecord& record, std::uint64_t wall_us) {
-  constexpr Duration new_for = std::chrono::seconds{5};
-  return std::chrono::abs(Duration{static_cast<Duration::rep>(wall_us - record.created_us)}) < new_for;
-}
-
 std::vector<StreamTag> streams_numbered_in(const wire::BatchView& announcements) {
   std::vector<StreamTag> streams;
   wire::EventCursor events{announcements.events};
@@ -76,8 +70,7 @@ void Sponsor::on(Time now, const LinkInfo& from, const wire::LeafJoin& message, 
   if (!topic->leaves) {
     // In a new topic, a leaf whose pattern is owed the first events may be the next to join.
     const bool needs_history =
-        (message.wishes & wire::leaf_wants_history) != 0 ||
-        (seems_new(*record, peer_.self.wall_us(now)) && records_.has_pattern_for(*record));
+        records_.take_new_for_pattern(record->tag) || (message.wishes & wire::leaf_wants_history) != 0;
     if (needs_history && !topic->wants_events() && !topic->replication)
       topic->multicast.want_history(true, now);
     take_on(now, *topic);
