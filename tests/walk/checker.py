@@ -60,7 +60,8 @@ def check(record):
     faults = [Fault("node", "", text) for text in record.troubles]
     for run in record.nodes:
         allowed = (None, 0, 8, -9) if run.signalled else (None,)
-        if run.signalled and is_hand_over_excused(record, run):
+        if run.signalled and run.code == 6 and is_hand_over_excused(record, run):
+            record.excuse("unfinished_hand_over", run.name)
             allowed += (6,)
         if run.code not in allowed:
             faults.append(Fault("node", "", f"{run.name} ended with {run.code}"))
@@ -430,7 +431,9 @@ class Topic:
             owed = [event for event in self.events.values() if event.began > since and (
                 self.is_safe(event, mark) or self.is_held(event)
                 or self.is_spread(event, reader) and event.began > told)]
-            owed = [event for event in owed if not self.is_undated(event, reader, items)]
+            got = {item.get("payload") for _, item in items}
+            owed = [event for event in owed if event.payload in got or not (
+                self.is_undated(event, reader, items) and self.record.excuse("undated", (id(reader), event.payload)))]
             yield from missing(describe(reader), owed, items)
 
     def final_state(self):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """What walks measure besides their verdict: how much they held the system to, and how long it was unavailable."""
 import threading
+from collections import Counter
 from dataclasses import dataclass, field
 
 from checker import Topic
@@ -48,6 +49,7 @@ class Figures:
     pauses: dict = field(default_factory=dict)  # by kind of fault: the longest time without a receipt
     from_outboxes: int = 0  # the events whose loss from an outbox would fail the walk
     early: int = 0  # the subscriptions that started with their node and became ready
+    excuses: Counter = field(default_factory=Counter)  # by exception of docs/guarantees.md
 
     @staticmethod
     def of(record):
@@ -57,6 +59,7 @@ class Figures:
         figures = Figures(sum(count for count, _ in counts), sum(owed for _, owed in counts))
         figures.from_outboxes = sum(len(Outboxes(record, name).owed()) for name in LEAF_TOPICS)
         figures.early = sum(reader.kind == "early" and bool(reader.items) for reader in record.readers)
+        figures.excuses = Counter(exception for exception, _ in record.excused)
         receipts = sorted(acknowledged for _, acknowledged in record.probes)
         for before, after in zip(receipts, receipts[1:]):
             at, kind = max((incident for incident in record.incidents if incident[0] < after), default=(0, "start"))
@@ -67,9 +70,11 @@ class Figures:
         pauses = {kind: max(self.pauses.get(kind, 0), other.pauses.get(kind, 0))
                   for kind in {**self.pauses, **other.pauses}}
         return Figures(self.on_disk + other.on_disk, self.owed + other.owed, pauses,
-                       self.from_outboxes + other.from_outboxes, self.early + other.early)
+                       self.from_outboxes + other.from_outboxes, self.early + other.early, self.excuses + other.excuses)
 
     def __str__(self):
         pauses = ", ".join(f"{kind} {seconds:.1f} s" for kind, seconds in sorted(self.pauses.items()))
+        excuses = ", ".join(f"{exception} {count}" for exception, count in sorted(self.excuses.items()))
         return (f"{self.owed} of {self.on_disk} events and messages with a receipt from a disk were owed "
-                f"({self.owed / max(self.on_disk, 1):.1%})\nlongest time without a receipt after: {pauses}")
+                f"({self.owed / max(self.on_disk, 1):.1%})\nlongest time without a receipt after: {pauses}\n"
+                f"excuses: {excuses or 'none'}")

@@ -76,7 +76,10 @@ class Queue:
                  "refused": {payload for payload in got & set(self.puts) if self.puts[payload].answer == "refused"}}
         wrong["lost"] = set() if self.ending.trouble else self.lost()
         if self.is_safe():
-            wrong.update(twice=self.repeated(got) - self.forwarded_without_majority(), lease=self.shared_leases())
+            forwarded = self.forwarded_without_majority()
+            twice = {payload for payload in self.repeated(got)
+                     if not (payload in forwarded and self.record.excuse("forwarded_without_majority", payload))}
+            wrong.update(twice=twice, lease=self.shared_leases())
         yield from ((rule, f"the messages {sorted(payloads)}") for rule, payloads in wrong.items() if payloads)
 
     def lost(self):

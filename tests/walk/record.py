@@ -183,6 +183,12 @@ class Record:
     key_changes: list = field(default_factory=list)  # the commands that may have created a map
     key_calls: list = field(default_factory=list)
     key_troubles: list = field(default_factory=list)  # (map, text) of what does not work after the faults
+    excused: set = field(default_factory=set)  # see excuse()
+
+    def excuse(self, exception, case):
+        """Notes that an exception of docs/guarantees.md has kept this case from being a fault. Returns True."""
+        self.excused.add((exception, case))
+        return True
 
     def is_cut(self, since, until=None):
         """True if the network was partitioned at that time, or at some time in between."""

@@ -330,6 +330,7 @@ class Walk:
 
     def check_topics(self):
         self.note_ended_readers()
+        self.record.excused.clear()
         return checker.check(self.record) + check_leaves(self.record) + check_starts(self.record)
 
     def perform(self):

@@ -11,6 +11,7 @@ from plan import LEAF_TOPICS
 from record import IMPLICIT, NEVER
 
 IN_TRANSIT_SECONDS = 1
+PARTITION_NOTICED_SECONDS = 5
 IMPLICIT_RETENTION_SECONDS = 600  # that of a declared topic is longer than any error of a clock
 
 
@@ -28,7 +29,7 @@ def covers(gap, event, numbers):
 
 class Starts:
     def __init__(self, record, name):
-        self.topic = Topic(record, name)
+        self.record, self.topic = record, Topic(record, name)
         self.from_outboxes = {event.payload for event in Outboxes(record, name).owed()}
         self.events = {payload: event for payload, event in self.topic.events.items() if event.answer == "receipt"}
 
@@ -62,10 +63,12 @@ class Starts:
         contract, lead = self.topic.contracts[mark], event.run.clock - reader.run.clock
         seems_new = event.ended + lead >= limit
         if not (contract.disk or contract.uniform):
-            return not seems_new and not (mark == IMPLICIT and -lead > IMPLICIT_RETENTION_SECONDS)
-        if event.receipt["level"] not in QUORUM_LEVELS:
+            is_misdated = seems_new or (mark == IMPLICIT and -lead > IMPLICIT_RETENTION_SECONDS)
+        elif event.receipt["level"] not in QUORUM_LEVELS:
             return False  # it may have waited at its publisher, and been stored after the call
-        return not (seems_new and item["hops"])  # an event from a repair has no hops
+        else:
+            is_misdated = seems_new and item["hops"]  # an event from a repair has no hops
+        return not (is_misdated and self.record.excuse("clocks_differ", (id(reader), event.payload)))
 
     def is_promised(self, event):
         """True if each subscriber must get the event or a gap, whatever has happened to its publisher."""
@@ -79,6 +82,15 @@ class Starts:
         # Unless it was asked for, `accepted` claims that nobody subscribes. A blank first node cannot know that.
         return not event.asked and not ((event.run.entry or event.run).blank and not event.view.met)
 
+    def ended_in_partition(self, event):
+        """Guarantees: without replicas, a publisher gives receipts "in the seconds before it notices a partition".
+
+        "If the publisher ends in that time, the subscriber gets a gap only if it finds a trace of the loss."
+        """
+        return not (self.topic.contract.disk or self.topic.contract.uniform) and any(
+            began <= event.ended and event.run.ended < min(until, began + PARTITION_NOTICED_SECONDS)
+            for began, until in self.record.cuts) and event.receipt["level"] == "accepted"
+
     def later_events(self, reader, items):
         since = self.topic.ready_since(reader, items)
         if since == NEVER:
@@ -89,6 +101,8 @@ class Starts:
         numbers = self.topic.known("number")
         missed = [payload for payload, event in self.events.items()
                   if event.began > max(since, told) and self.is_promised(event) and payload not in got
-                  and not any(covers(gap, event, numbers[payload]) for gap in gaps)]
+                  and not any(covers(gap, event, numbers[payload]) for gap in gaps)
+                  and not (self.ended_in_partition(event)
+                           and self.record.excuse("ended_in_partition", (id(reader), payload)))]
         if missed:
             yield "missed", f"{describe(reader)} has neither {missed} nor a gap"

@@ -174,6 +174,17 @@ class Starts(unittest.TestCase):
         event.view.met = True
         self.expect("missed")
 
+    def test_a_publisher_may_end_before_it_notices_a_partition(self):
+        self.subscribe()
+        event = self.publish("accepted")
+        self.publisher.ended = event.ended + 0.5
+        self.record.cuts = [(event.began, event.ended + 1)]
+        self.expect()
+        self.assertEqual([exception for exception, _ in self.record.excused], ["ended_in_partition"])
+        for cut in ((event.began, event.ended), (event.began - 4, event.ended + 1), (event.ended + 0.1, 100)):
+            self.record.cuts = [cut]
+            self.expect("missed")
+
     def test_a_subscription_becomes_ready(self):
         self.subscribe()
         self.reader.items.clear()
