@@ -594,9 +594,9 @@ bool PeerCore::may_publish(const TopicRecord& topic, const wire::BatchView& batc
   return boato::may_publish(parts().last_step(), parts().peer, topic, batch);
 }
 bool PeerCore::supports(const Contract& contract) { return TopicManager::is_supported(contract); }
-LookupState PeerCore::ask_about(Time now, std::string_view name) {
+LookupState PeerCore::ask_about(Time now, std::string_view name, Time since) {
   const Step core = step(now);
-  const LookupState state = core->names.poll(now, name);
+  const LookupState state = core->names.poll(now, name, since);
   if (state == LookupState::pending && self().is_leaf()) core->finish_step(now);
   return state;
 }

@@ -186,8 +186,9 @@ class PeerCore {
 
   // Whether this version can honour the contract of a topic outside a domain.
   [[nodiscard]] static bool supports(const Contract& contract);
-  // Asks the neighbours about a name. Call it again while the result is `pending`.
-  [[nodiscard]] LookupState ask_about(Time now, std::string_view name);
+  // Asks the neighbours about a name. Call it again while the result is `pending`. A lookup that has
+  // begun before `since` does not count.
+  [[nodiscard]] LookupState ask_about(Time now, std::string_view name, Time since = {});
   // The same for a caller that goes on with what the reachable peers know. False: call it again.
   [[nodiscard]] bool look_up(Time now, std::string_view name) {
     return ask_about(now, name) != LookupState::pending;

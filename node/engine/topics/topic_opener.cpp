@@ -329,7 +329,7 @@ LookupState TopicOpener::ask_neighbours(Time now, PendingOpen& pending, const To
       !core_.is_out_of_touch(now);
   const auto ask = [&](LookupState& state, const std::string& name) {
     if (state == LookupState::pending || (state == LookupState::out_of_touch && may_know_more))
-      state = core_.ask_about(now, name);
+      state = core_.ask_about(now, name, pending.queued_at);
   };
   ask(pending.lookup, pending.name);
   const std::string first = pending.name + "/0";

@@ -50,6 +50,15 @@ bool Reach::is_younger_half(const std::vector<const NodeEntry*>& nodes,
          !belongs(std::ranges::min(nodes, {}, age));
 }
 
+// A node that has stopped may have started again beyond a partition.
+bool Reach::may_decide_elsewhere(const std::function<bool(const PeerId&)>& is_silent) const {
+  const std::vector<const NodeEntry*> nodes = defining_nodes(peer_.nodes);
+  const auto is_here = [&](const NodeEntry* node) {
+    return node->up() && node->phase < wire::NodePhase::stopped && !(is_silent && is_silent(node->id));
+  };
+  return 2 * std::ranges::count_if(nodes, is_here) < std::ssize(nodes) || is_younger_half(nodes, is_here);
+}
+
 // Either half of an even split may be all that is left, so neither is a minority.
 void Reach::count_nodes() {
   const NodeRegister& nodes = peer_.nodes;
@@ -66,6 +75,7 @@ void Reach::count_nodes() {
   const std::vector<const NodeEntry*> counted = counted_nodes();
   const auto up = std::ranges::count_if(counted, &NodeEntry::up);
   may_be_minority_ = !met_a_node_ && !peer_.self.is_leaf() && 2 * up < std::ssize(defining_nodes(nodes));
+  may_be_outvoted_ = up < std::ssize(counted) && may_decide_elsewhere();
   lacks_most_ = !counted.empty() && 2 * up <= std::ssize(counted);
   in_younger_half_ = is_younger_half(counted, &NodeEntry::up);
   if (std::exchange(in_minority_, 2 * up < std::ssize(counted)) && !in_minority_) has_silent_nodes_ = false;
@@ -122,8 +132,8 @@ void Reach::extend_isolation(Time now) {
 
 bool Reach::is_out_of_touch(Time now) const {
   return !peer_.membership.joined() || in_minority_ || in_younger_half_ || may_be_minority_ ||
-         doubts_majority || awaits_overlay(true) || all_neighbours_say(wire::role_out_of_touch) ||
-         expects_nodes(now);
+         may_be_outvoted_ || doubts_majority || awaits_overlay(true) ||
+         all_neighbours_say(wire::role_out_of_touch) || expects_nodes(now);
 }
 
 void Reach::expect_neighbours(Time now) {

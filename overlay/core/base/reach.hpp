@@ -66,6 +66,8 @@ class Reach {
   // declare topics with replicas.
   [[nodiscard]] bool is_younger_half(const std::vector<const NodeEntry*>& nodes,
                                      const std::function<bool(const NodeEntry*)>& belongs) const;
+  // The nodes that are down, have stopped or are silent can declare a topic without the others.
+  [[nodiscard]] bool may_decide_elsewhere(const std::function<bool(const PeerId&)>& is_silent = {}) const;
 
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);
@@ -104,6 +106,7 @@ class Reach {
   bool in_younger_half_ = false;  // It reaches half of the storage nodes, but not the oldest.
   bool lacks_most_ = false;       // It reaches at most half of the storage nodes.
   bool may_be_minority_ = false;  // It is one if the stopped nodes have started again.
+  bool may_be_outvoted_ = false;  // A node is down, and can decide with those that have stopped.
   bool is_unfounded_ = false;     // No storage node in the register is admitted yet.
   bool met_a_peer_ = false, met_a_node_ = false;
   bool last_link_was_silent_ = false, cut_off_ = false;

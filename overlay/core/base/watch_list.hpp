@@ -18,12 +18,18 @@ class WatchList {
   bool want(Time now, std::string_view pattern) {
     Watch& watch = find_or_add(pattern);
     watch.wanted_at = now;
+    if (watch.state != State::sent && watch.state != State::answered) watch.asked_at = now;
     if (watch.state == State::outdated) {
       watch.state = State::repeated;
       ++unanswered_;
       has_unsent_ = true;
     }
     return watch.state == State::answered;
+  }
+  // The same for an answer to a question that has left at `since` or later.
+  bool want_since(Time now, std::string_view name, Time since) {
+    if (find_or_add(name).asked_at < since) outdate(name);
+    return want(now, name);
   }
   // A pattern subscription keeps its watch.
   void pin(std::string_view pattern, int step) { find_or_add(pattern).pins += step; }
@@ -88,6 +94,7 @@ class WatchList {
     bool was_answered = false;
     int pins = 0;
     Time wanted_at{};
+    Time asked_at{};  // The last question has left no earlier.
   };
 
   Watch& find_or_add(std::string_view pattern) {

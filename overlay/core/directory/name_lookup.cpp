@@ -36,7 +36,7 @@ bool has_genesis(Bytes statements) {
 }  // namespace
 
 NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
-  Lookup lookup{now + peer_.config.name_lookup_within, ++last_token_};
+  Lookup lookup{now, now + peer_.config.name_lookup_within, ++last_token_};
   const auto ask = [&](const LinkInfo* link) {
     if (link && (link->flags & wire::flag_lifecycle) != 0 &&
         std::ranges::count(lookup.unanswered, link->id) == 0)
@@ -52,11 +52,11 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
 }
 
 // An earlier answer does not show that a name is absent, because the parent may have died unnoticed since.
-LookupState NameLookup::poll_parent(Time now, std::string_view name) {
-  const auto [at, is_new] = lookups_.try_emplace(std::string{name});
+LookupState NameLookup::poll_parent(Time now, std::string_view name, Time since) {
+  const auto at = lookups_.try_emplace(std::string{name}, Lookup{now}).first;
   at->second.until = now;
-  if (is_new && !peer_.domains.carrier(name)) peer_.watches.outdate(name);
-  if (peer_.watches.want(now, name)) {
+  const Time asked_since = peer_.domains.carrier(name) ? Time{} : std::max(since, at->second.began);
+  if (peer_.watches.want_since(now, name, asked_since)) {
     lookups_.erase(at);
     return peer_.reach.is_out_of_touch(now) ? LookupState::out_of_touch : LookupState::answered;
   }
@@ -65,22 +65,31 @@ LookupState NameLookup::poll_parent(Time now, std::string_view name) {
 }
 
 // One frozen neighbour must not hold up every new name. A node that is in touch has a whole directory, and
-// counts as an answer. A guest has none.
+// counts as an answer. A guest has none. The silent neighbours may be the deciding side of a partition.
 bool NameLookup::awaits_answers(Time now, const Lookup& lookup) const {
-  std::size_t silent = 0, silent_nodes = 0;
+  bool has_silent_link = false;
+  std::vector<PeerId> silent_nodes;
   for (const LinkId id : lookup.unanswered)
     if (const LinkInfo* link = peer_.links.find(id)) {
-      ++silent;
-      silent_nodes += (link->flags & wire::flag_guest) == 0 ? 1 : 0;
+      has_silent_link = true;
+      if ((link->flags & wire::flag_guest) == 0) silent_nodes.push_back(link->peer);
     }
-  if (now < lookup.until) return silent > 0 || peer_.reach.doubts_majority;
-  const bool counts_itself =
-      (peer_.self.flags & wire::flag_guest) == 0 && peer_.reach.in_touch_since() != never;
-  return silent_nodes > 0 && lookup.answers - lookup.blind_answers + (counts_itself ? 1 : 0) <= silent_nodes;
+  if (now < lookup.until) return has_silent_link || peer_.reach.doubts_majority;
+  if (silent_nodes.empty()) return false;
+  const bool is_guest = (peer_.self.flags & wire::flag_guest) != 0;
+  const bool counts_itself = !is_guest && peer_.reach.in_touch_since() != never;
+  if (lookup.answered.size() - lookup.blind_answers + (counts_itself ? 1 : 0) <= silent_nodes.size())
+    return true;
+  // A large overlay has too many nodes to ask, so the register speaks for those without a link.
+  const auto is_silent = [&](const PeerId& node) {
+    if (is_guest || peer_.nodes.storage_nodes() > nodes_asked)
+      return std::ranges::count(silent_nodes, node) > 0;
+    return node != peer_.self.id && std::ranges::count(lookup.answered, node) == 0;
+  };
+  return peer_.reach.may_decide_elsewhere(is_silent) && !peer_.reach.may_decide_elsewhere();
 }
 
-LookupState NameLookup::poll(Time now, std::string_view name) {
-  if (peer_.self.is_leaf()) return poll_parent(now, name);
+NameLookup::Outcome NameLookup::advance(Time now, std::string_view name) {
   auto at = lookups_.find(name);
   if (at == lookups_.end()) at = lookups_.emplace(name, start(now, name)).first;
   Lookup& lookup = at->second;
@@ -94,49 +103,71 @@ LookupState NameLookup::poll(Time now, std::string_view name) {
                           [&](TopicTag tag) { return peer_.directory.fetching(tag); });
   if (awaits_records || awaits_answers(now, lookup)) {
     lookup.until = std::max(lookup.until, now);
-    return LookupState::pending;
+    return {};
   }
   // The admission or the failure of the other nodes ends this wait.
   if (!lookup.has_admitted_answer && !lookup.is_blind && needs_admitted_witness(peer_)) {
     if (now >= lookup.until) lookup = start(now, name);
-    return LookupState::pending;
+    return {};
   }
-  if (lookup.answers == 0 || !lookup.missing.empty()) {
+  if (lookup.answered.empty() || !lookup.missing.empty()) {
     Lookup again = start(now, name);
     const bool has_asked = !again.unanswered.empty();
     if (has_asked) lookup = std::move(again);
     lookup.until = std::max(lookup.until, now);
     // A guest that has lost its links keeps the unfinished lookup until it can ask again.
-    if (has_asked || (is_guest && (lookup.answers > 0 || has_lost_all_nodes(peer_))))
-      return LookupState::pending;
+    if (has_asked || (is_guest && (!lookup.answered.empty() || has_lost_all_nodes(peer_)))) return {};
   }
   const bool is_complete = lookup.missing.empty() && !peer_.reach.is_out_of_touch(now);
+  const Time began = lookup.began;
   lookups_.erase(at);
-  return is_complete ? LookupState::answered : LookupState::out_of_touch;
+  return is_complete ? Outcome{LookupState::answered, began} : Outcome{LookupState::out_of_touch, now};
 }
 
-bool NameLookup::may_answer(Time now, std::string_view name) {
-  return peer_.domains.carrier(name) || (peer_.self.flags & wire::flag_guest) != 0 ||
-         poll(now, name) != LookupState::pending;
+NameLookup::Outcome NameLookup::poll_neighbours(Time now, std::string_view name, Time since) {
+  if (const auto at = lookups_.find(name); at != lookups_.end() && at->second.answered_before >= since)
+    return {LookupState::answered, *at->second.answered_before};
+  const Outcome outcome = advance(now, name);
+  if (outcome.state == LookupState::pending || outcome.holds_since >= since) return outcome;
+  lookups_.emplace(name, start(now, name)).first->second.answered_before = outcome.holds_since;
+  return advance(now, name);
+}
+
+LookupState NameLookup::poll(Time now, std::string_view name, Time since) {
+  return peer_.self.is_leaf() ? poll_parent(now, name, since) : poll_neighbours(now, name, since).state;
+}
+
+std::vector<NameLookup::Question> NameLookup::take_answerable(Time now, std::string_view name,
+                                                              std::vector<Question>& questions) {
+  if (peer_.domains.carrier(name) || (peer_.self.flags & wire::flag_guest) != 0)
+    return std::exchange(questions, {});
+  auto waiting = questions.begin();
+  while (waiting != questions.end()) {
+    const Outcome outcome = poll_neighbours(now, name, waiting->arrived);
+    if (outcome.state == LookupState::pending) break;
+    waiting = std::find_if(std::next(waiting), questions.end(),
+                           [&](const Question& each) { return each.arrived > outcome.holds_since; });
+  }
+  std::vector<Question> answerable{questions.begin(), waiting};
+  questions.erase(questions.begin(), waiting);
+  return answerable;
 }
 
 void NameLookup::on(Time now, const LinkInfo& from, const wire::NameQuery& message) {
   constexpr std::size_t questions_max = 4096;
   const std::string name{message.name};
-  if ((from.flags & wire::flag_guest) == 0 || (!questions_.contains(name) && may_answer(now, name)))
+  if ((from.flags & wire::flag_guest) == 0 || peer_.domains.carrier(name))
     return answer(from.id, message.token, name);
   if (questions_.size() >= questions_max || questions_[name].size() >= questions_max)
     return peer_.fx.close(from.id, CloseReason::full);
-  questions_[name].emplace_back(from.id, message.token);
+  questions_[name].push_back({from.id, now, message.token});
 }
 
 void NameLookup::finish_step(Time now) {
-  std::erase_if(questions_, [&](const auto& entry) {
-    if (!may_answer(now, entry.first)) return false;
-    for (const auto& [link, token] : entry.second)
-      if (peer_.links.find(link)) answer(link, token, entry.first);
-    return true;
-  });
+  for (auto& [name, questions] : questions_)
+    for (const Question& question : take_answerable(now, name, questions))
+      if (peer_.links.find(question.link)) answer(question.link, question.token, name);
+  std::erase_if(questions_, [](const auto& entry) { return entry.second.empty(); });
 }
 
 void NameLookup::answer(LinkId to, std::uint32_t token, std::string_view name) {
@@ -156,7 +187,7 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
   const auto at =
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
   if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
-  ++at->second.answers;
+  at->second.answered.push_back(from.peer);
   if (const NodeEntry* node = peer_.nodes.find(from.peer); node && node->seniority > 0)
     at->second.has_admitted_answer = true;
   at->second.blind_answers += (from.flags & wire::flag_guest) != 0 || from.peer_reach != 0 ? 1 : 0;

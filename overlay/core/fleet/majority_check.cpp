@@ -30,6 +30,7 @@ void MajorityCheck::on_break(Time now) {
 }
 
 // The register of a new node, or the one from a data folder, lists nodes as up that it has never reached.
+// After a partition, the news that nodes are up can also overtake the topics that they have created.
 void MajorityCheck::on_nodes_changed(Time now) {
   if (!has_had_majority_ && peer_.self.role == NodeRole::storage) peer_.reach.doubts_majority = true;
   review(now);
@@ -51,7 +52,7 @@ void MajorityCheck::review(Time now) {
   }
   const bool has_majority = reached >= std::min((nodes.size() + 1) / 2, majority_links_max) &&
                             !peer_.reach.is_younger_half(nodes, is_reached);
-  has_had_majority_ = has_had_majority_ || (has_majority && nodes.size() > 2);
+  has_had_majority_ = has_majority && (has_had_majority_ || nodes.size() > 2);
   peer_.reach.doubts_majority = !has_majority && !unreached.empty();
   if (!peer_.reach.doubts_majority || now < probe_at_) return;
   probe_at_ = now + majority_probes_every;

@@ -19,7 +19,7 @@ bool RecordFeed::Leaf::needs_contacts(const TopicRecord& record) const {
   return unsponsored.contains(record.tag) || record.name.starts_with(request_topics);
 }
 
-void RecordFeed::on(Time, const LinkInfo& from, const wire::LeafWatch& message) {
+void RecordFeed::on(Time now, const LinkInfo& from, const wire::LeafWatch& message) {
   if (message.verb == wire::WatchVerb::answered) {
     if (from.is_parent) peer_.watches.on_answer(message.pattern);
     return;
@@ -34,7 +34,7 @@ void RecordFeed::on(Time, const LinkInfo& from, const wire::LeafWatch& message) 
   } else if (watched.size() >= peer_.config.directory.records_max) {
     peer_.fx.close(from.id, CloseReason::full);
   } else if (watched.emplace(message.pattern).second) {
-    unanswered_[std::string{message.pattern}].push_back(from.id);
+    unanswered_[std::string{message.pattern}].push_back({from.id, now});
   }
 }
 
@@ -91,14 +91,13 @@ void RecordFeed::finish_step(Time now) {
   }
   is_informed_ = is_informed_ || peer_.bootstrapped() || now - peer_.started >= peer_.bootstrap_timeout();
   if (!is_informed_) return;
-  std::erase_if(unanswered_, [&](const auto& entry) {
-    const std::string& pattern = entry.first;
-    if (!has_wildcard(pattern) && !names_.may_answer(now, pattern)) return false;
-    for (const LinkId link : entry.second)
-      if (const auto leaf = leaves_.find(link); leaf != leaves_.end())
-        answer(now, link, leaf->second, pattern);
-    return true;
-  });
+  for (auto& [pattern, questions] : unanswered_)
+    for (const NameLookup::Question& question : has_wildcard(pattern)
+                                                    ? std::exchange(questions, {})
+                                                    : names_.take_answerable(now, pattern, questions))
+      if (const auto leaf = leaves_.find(question.link); leaf != leaves_.end())
+        answer(now, question.link, leaf->second, pattern);
+  std::erase_if(unanswered_, [](const auto& entry) { return entry.second.empty(); });
 }
 
 void RecordFeed::note_new_record(TopicTag tag) {

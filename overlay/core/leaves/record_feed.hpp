@@ -44,7 +44,7 @@ class RecordFeed {
   PeerContext& peer_;
   NameLookup& names_;
   std::map<LinkId, Leaf> leaves_;
-  std::map<std::string, std::vector<LinkId>> unanswered_;
+  std::map<std::string, std::vector<NameLookup::Question>> unanswered_;
   std::set<TopicTag> new_for_patterns_;
   bool is_informed_ = false;  // This peer has had the overlay's records.
 };
