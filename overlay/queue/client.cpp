@@ -17,6 +17,8 @@ void Client::set_demand(std::uint64_t demand) {
   if (std::exchange(demand_, demand) != demand) wake();
 }
 
+void Client::on_withdrawn() { releases_until_ = Seq{UINT64_MAX}; }
+
 void Client::set_in_line(bool in_line) {
   in_line = in_line && !finished_;
   if (std::exchange(in_line_, in_line) != in_line) wake();
@@ -81,6 +83,7 @@ void Client::publish_settle() {
   const auto seq = publish(std::move(gathered.settle), std::move(gathered.requests));
   if (!seq) return;
   last_settle_ = *seq;
+  releases_until_ = std::min(releases_until_, *seq);
   published_in_line_ = in_line;
 }
 
@@ -131,7 +134,10 @@ void Client::on_update(Time now, const PeerId& from, const EventRef& body) {
   }
   for (const Grant& grant : update->grants) {
     last_lease_ = grant.lease;
-    output_.grants.push_back({grant, body});
+    if (decided_upto_ < releases_until_)
+      settle(Action::release, grant.lease, {}, 0);
+    else
+      output_.grants.push_back({grant, body});
   }
   for (const Outcome& outcome : update->outcomes)
     if (outcome.seq > decided_upto_) outcomes_.emplace(outcome.seq, outcome);

@@ -37,6 +37,10 @@ class Client {
 
   // How many more messages the peer takes now. Lower it for each grant before the next run().
   void set_demand(std::uint64_t demand);
+  [[nodiscard]] std::uint64_t demand() const { return demand_; }
+  // Nobody waits any more for the messages that this peer has asked for. Their grants are released: one may
+  // be so late that another consumer has acknowledged its message before a new taker has asked.
+  void on_withdrawn();
   // In a queue with a single active consumer: the peer has a consumer, whatever its demand.
   void set_in_line(bool in_line);
   void settle(Action action, LeaseId lease, Duration duration, Ticket ticket);
@@ -109,6 +113,7 @@ class Client {
   Gathering next_;
   std::deque<InFlight> in_flight_;
   Seq last_settle_, ordered_upto_, decided_upto_;
+  Seq releases_until_;                 // the first Settle after a withdrawal
   std::deque<OrderedNotice> ordered_;  // own events that are not decided
   std::multimap<Seq, Outcome> outcomes_;
 

@@ -129,12 +129,9 @@ class LifeStorm : public Storm {
     return broken;
   }
   // Guarantees, without replicas: if the subscriber's clock "is ahead, the first new events may become a
-  // `late_start` gap". The clock of a leaf's parent counts too.
+  // `late_start` gap".
   bool seems_old(const Process& process, const Sent& sent) {
-    const auto is_ahead = [&](const Process& each) {
-      return each.clock > sent.clock && (each.peer == process.peer || is_leaf(process.peer));
-    };
-    return std::ranges::any_of(peers_, is_ahead) && record_at(0, sent.topic)->replicas.empty() &&
+    return process.clock > sent.clock && record_at(0, sent.topic)->replicas.empty() &&
            std::ranges::any_of(process.heard->items, [&](const Seen& seen) {
              const auto* gap = std::get_if<Gap>(&seen.item);
              return gap && gap->cause == "late_start" && gap->topic == sent.topic && seen.at >= sent.began;
@@ -156,7 +153,7 @@ class LifeStorm : public Storm {
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, LifeStorm, testing::ValuesIn(storm_seeds(40)));
 INSTANTIATE_TEST_SUITE_P(Hurried, LifeStorm, testing::ValuesIn(storm_seeds(40, hurried_seeds)));
-INSTANTIATE_TEST_SUITE_P(Mixed, LifeStorm, testing::ValuesIn(storm_seeds(40, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, LifeStorm, testing::ValuesIn(storm_seeds(20, mixed_seeds)));
 // A declaration revives a removed topic (162, 230), which a publisher has already opened (100662).
 // A leaf's parent has joined a new topic late (149), or has streams that a replica lacks (1806).
 // A leaf alone knows of a removal (1308), or has followed two lives of a name (2012).

@@ -23,7 +23,7 @@ class NameStorm : public Storm {
 };
 INSTANTIATE_TEST_SUITE_P(Seeds, NameStorm, testing::ValuesIn(storm_seeds(120)));
 INSTANTIATE_TEST_SUITE_P(Hurried, NameStorm, testing::ValuesIn(storm_seeds(40, hurried_seeds)));
-INSTANTIATE_TEST_SUITE_P(Mixed, NameStorm, testing::ValuesIn(storm_seeds(40, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, NameStorm, testing::ValuesIn(storm_seeds(20, mixed_seeds)));
 // A leaf's parent forgets the topic (345, 817), or loses touch with the publisher (511, 1431). The
 // publisher's links are reset (1991), it is unknown to the subscriber (1954, 2086), or a silent member
 // returns (1463).

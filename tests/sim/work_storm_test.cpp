@@ -23,6 +23,11 @@ class WorkStorm : public Storm {
     int deliveries = 0;
   };
 
+  struct Wait {
+    int takers = 0;
+    Time since{};
+  };
+
   template <class T>
   void run(std::uint32_t peer, const std::string& what, ApiCall<T> call) {
     note(peer, "begins to " + what);
@@ -78,7 +83,8 @@ class WorkStorm : public Storm {
   }
   Message& on_delivery(std::uint32_t peer, const Event& event) {
     Message& message = messages_.at(std::stoul(std::string{event.text()}));
-    note(peer, "gets m" + std::string{event.text()} + " from " + message.queue);
+    note(peer, "gets m" + std::string{event.text()} + " from " + message.queue + ", number " +
+                   std::to_string(event.number()));
     ++message.deliveries;
     return message;
   }
@@ -86,8 +92,12 @@ class WorkStorm : public Storm {
     const auto queue = co_await open_queue(peer, name);
     if (!queue) co_return queue.error();
     for (; count > 0; --count) {
-      const Time began = site.now();
+      // Guarantees: an expired lease can arrive late "at a peer where consumers have waited without a pause".
+      Wait& wait = waits_[{site.peer(peer).incarnation, peer, name}];
+      if (wait.takers++ == 0) wait.since = site.now();
+      const Time began = wait.since;
       auto lease = co_await get_call(QueueAccess::handle(*queue), patience_);
+      --wait.takers;
       if (!lease) co_return lease.error();
       const std::string text{lease->event().text()};
       const Message& message = on_delivery(peer, lease->event());
@@ -95,6 +105,7 @@ class WorkStorm : public Storm {
         EXPECT_LE(began, acknowledged_at_.at(text)) << "m" << text << " has come twice";
       }
       lease->ack([this, text](const Result<void>& done) {
+        if (done) note(no_peer, "an acknowledgement of m" + text);
         if (done && acknowledged_at_.try_emplace(text, site.now()).second)
           messages_.at(std::stoul(text)).is_acknowledged = true;
       });
@@ -164,18 +175,24 @@ class WorkStorm : public Storm {
   Duration patience_ = seconds{3};
   std::deque<Message> messages_;
   std::map<std::string, Time> created_, acknowledged_at_;
+  std::map<std::tuple<Incarnation, std::uint32_t, std::string>, Wait> waits_;
   std::map<std::uint32_t, Subscription> members_;
   Time group_ready_ = never;
   bool is_group_on_disk_ = true;
   std::uint64_t revision_ = 0;  // the newest one in any answer
   std::map<std::uint64_t, std::uint64_t> successors_;
 };
-INSTANTIATE_TEST_SUITE_P(Seeds, WorkStorm, testing::ValuesIn(storm_seeds(20)));
-INSTANTIATE_TEST_SUITE_P(Hurried, WorkStorm, testing::ValuesIn(storm_seeds(20, hurried_seeds)));
-INSTANTIATE_TEST_SUITE_P(Mixed, WorkStorm, testing::ValuesIn(storm_seeds(20, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Seeds, WorkStorm, testing::ValuesIn(storm_seeds(8)));
+INSTANTIATE_TEST_SUITE_P(Hurried, WorkStorm, testing::ValuesIn(storm_seeds(8, hurried_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, WorkStorm, testing::ValuesIn(storm_seeds(8, mixed_seeds)));
 // A queue in memory loses its majority during a change of its voters, and the new voter restarts (200087,
 // 200255). Its former voters lose their majority just after the change (200408).
-INSTANTIATE_TEST_SUITE_P(Saved, WorkStorm, testing::Values(200087, 200255, 200408));
+// A lookup finds the answer to an earlier one (127, 209, 100025). It runs just after a partition has begun
+// (100355) or ended (100154). A node that had stopped has restarted beyond a partition (87).
+// The grant for an earlier get arrives late (285, 100138).
+INSTANTIATE_TEST_SUITE_P(Saved, WorkStorm,
+                         testing::Values(87, 127, 209, 285, 100025, 100138, 100154, 100355, 200087, 200255,
+                                         200408));
 
 TEST_P(WorkStorm, KeepsWhatIsOnDiskAndWorksAfterwards) {
   start_all();

@@ -65,8 +65,11 @@ class Map:
     def __init__(self, record, name):
         self.created = record.created(name)
         # A first node that has lost its memory cannot tell that it belongs to an overlay.
-        self.calls = [call for call in record.key_calls if call.topic == name and not (
-            call.adrift and lacks_map(call) and record.excuse("first_node_without_memory", id(call)))]
+        calls = [call for call in record.key_calls if call.topic == name]
+        self.calls = [call for call in calls if not (call.adrift and lacks_map(call))]
+        for call in calls:
+            if call.adrift and self.denies_map(call):
+                record.excuse("first_node_without_memory", id(call))
         self.puts = {(call.key, call.value): call for call in self.calls if call.verb == "put"}
         self.reads = [call for call in self.calls if call.verb == "get" and call.code == 0]
 

@@ -181,6 +181,8 @@ Lease OpenQueue::lease_of(const queue::Client::Delivered& delivered) {
 std::uint64_t OpenQueue::share_grants(Time now, queue::Client& client) {
   demands_.clear();
   std::uint64_t wanted = 0;
+  bool was_asked_for = false;  // A taker that the last run has seen still wants a message.
+  std::size_t index = 0;
   std::erase_if(takers_, [&](const auto& taker) {
     std::optional<std::uint64_t> demand = taker->demand();
     if (handle_->options().single_consumer) {
@@ -189,8 +191,11 @@ std::uint64_t OpenQueue::share_grants(Time now, queue::Client& client) {
     }
     if (demand) demands_.push_back(*demand);
     wanted += demand.value_or(0);
+    if (index++ < known_takers_ && demand > 0U) was_asked_for = true;
     return !demand;
   });
+  known_takers_ = takers_.size();
+  if (client.demand() > 0 && !was_asked_for) client.on_withdrawn();
   if (takers_.empty()) handing_over_ = false;
   std::vector<queue::Client::Delivered>& grants = client.output().grants;
   if (grants.empty()) return wanted;

@@ -40,6 +40,7 @@ class OpenQueue {
   std::vector<std::pair<Time, InfoRequest>> infos_;  // each waits for a keeper, until that time
   std::vector<std::shared_ptr<Taker>> takers_;
   std::vector<std::uint64_t> demands_;  // scratch
+  std::size_t known_takers_ = 0;        // So many of the first takers were there at the last run.
   std::size_t turn_ = 0;                // of the takers
   Seq decided_upto_;
   QueueNews news_;

@@ -10,8 +10,7 @@ namespace boato::sim {
 void WorkOracle::on_taken(WorkKind kind, std::uint64_t event) {
   stage_.count(kind == WorkKind::group ? "group_deliveries" : "leases");
   taken_.insert(event);
-  // "No other consumer gets the message until the lease is settled or expires, or its consumer's peer seems
-  // gone." Such a lease can arrive late. Its worker acknowledges it, and must be refused.
+  // "A lease can expire on its way to a consumer". Its worker acknowledges it, and must be refused.
   if (is_confirmed(event)) stage_.excuse("ended_lease_arrives_late");
 }
 
