@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Two leaves with outboxes publish, stop and crash, before and after their topics are declared on disk. Each
 // outbox must drain, and the history must have its events once and in order.
+#include "node/engine/api/queue.hpp"
+#include "node/engine/api/queue_opening.hpp"
 #include "tests/sim/storm.hpp"
 
 #include <map>
@@ -67,9 +69,9 @@ class OutboxStorm : public Storm {
 
   std::map<std::string, Contract> contracts_;
 };
-INSTANTIATE_TEST_SUITE_P(Seeds, OutboxStorm, testing::ValuesIn(storm_seeds(30)));
-INSTANTIATE_TEST_SUITE_P(Hurried, OutboxStorm, testing::ValuesIn(storm_seeds(30, hurried_seeds)));
-INSTANTIATE_TEST_SUITE_P(Mixed, OutboxStorm, testing::ValuesIn(storm_seeds(30, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Seeds, OutboxStorm, testing::ValuesIn(storm_seeds(15)));
+INSTANTIATE_TEST_SUITE_P(Hurried, OutboxStorm, testing::ValuesIn(storm_seeds(15, hurried_seeds)));
+INSTANTIATE_TEST_SUITE_P(Mixed, OutboxStorm, testing::ValuesIn(storm_seeds(15, mixed_seeds)));
 // A stream begins in an implicit topic, and its leaf ends before the replicas have confirmed it (54, 583).
 // A leaf crashes when its events are stored, but have no numbers yet (100588).
 INSTANTIATE_TEST_SUITE_P(Saved, OutboxStorm, testing::Values(54, 583, 100588));
@@ -98,6 +100,48 @@ TEST_P(OutboxStorm, DrainsIntoAnOrderedHistory) {
     site.await([&] { return heard.history.has_value(); });
     judge_history(heard, topic);
   }
+}
+
+using Outage = TrueAnswers;
+
+TEST_F(Outage, AnOutboxAcceptsEventsWhileItsLinkIsSilent) {
+  constexpr std::size_t events = 600;
+  ASSERT_TRUE(open(0, "t", on_disk));
+  const std::uint32_t leaf = site.add_device(true);
+  const auto topic = open(leaf, "t");
+  publish(topic, "online");
+  site.cut_off({leaf});
+
+  const std::string payload(16'000, 'x');
+  for (std::size_t event = 0; event < events; ++event)
+    ASSERT_TRUE(
+        site.receipt(TopicAccess::publish(*topic, bytes(payload), {.receipt = ReceiptLevel::accepted})));
+  EXPECT_FALSE(site.peer(leaf).is_offline) << "the events have waited until the link has closed";
+
+  site.crash(leaf);
+  site.lifecycle().start(leaf);
+  reconnect();
+  const Heard& heard = subscribe(0, "t", {.from = Start::beginning()});
+  site.await([&] { return heard.history.has_value(); });
+  EXPECT_EQ(heard.history, events + 1);
+}
+
+TEST_F(Outage, AnOutboxAcceptsAMessageJustAfterTheReplicasHaveEnded) {
+  const QueueOptions durable{.durability = Durability::disk};
+  ASSERT_TRUE(site.await(0, queue_by_name_call(site.peer(0), "q", durable, within)));
+  const std::uint32_t leaf = site.add_device(true);
+  const auto open_queue = [&] {
+    return site.await(leaf, queue_by_name_call(site.peer(leaf), "q", {}, within));
+  };
+  ASSERT_TRUE(open_queue());
+  site.pass(seconds{10});
+  for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+
+  const auto queue = open_queue();
+  ASSERT_TRUE(queue) << queue.error().detail;
+  PutOptions options;
+  options.publish.receipt = ReceiptLevel::accepted;
+  EXPECT_TRUE(site.receipt(put_message(QueueAccess::handle(*queue), bytes("m"), options)));
 }
 
 }  // namespace

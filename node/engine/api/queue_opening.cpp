@@ -172,7 +172,8 @@ ApiCall<Queue> open_queue(PeerCommon& peer, const std::string& name,
   if (peer.is_offline) co_return QueueAccess::make(handle);
   const auto served = co_await await_keeper(*handle, deadline);
   const bool has_outbox = !declared && peer.disk_outbox.takes(handle->topic()->contract());
-  if (!served && !(has_outbox && served.error().code == Errc::timeout)) co_return served.error();
+  const auto is_outage = [](Errc code) { return code == Errc::timeout || code == Errc::no_quorum; };
+  if (!served && !(has_outbox && is_outage(served.error().code))) co_return served.error();
   co_return QueueAccess::make(handle);
 }
 

@@ -21,6 +21,7 @@ constexpr std::uint64_t outbox_window = std::uint64_t{512} << 10,
 constexpr Duration outbox_resend_after = std::chrono::seconds{3},
                    outbox_ask_every = std::chrono::milliseconds{250};
 
+constexpr Duration outbox_absorbs_after = std::chrono::seconds{1};
 constexpr Duration outbox_stalled_after = std::chrono::seconds{60};
 constexpr Duration outbox_awaits_all_for = std::chrono::seconds{5};
 
@@ -79,6 +80,8 @@ bool DiskOutbox::takes(const TopicState& topic) const {
 bool DiskOutbox::holds_back(const TopicState& topic) const {
   const auto at = entries_.find(topic.tag);
   if (at != entries_.end() && (at->second.log.has_unsent() || at->second.awaits_restore)) return true;
+  // A link can be dead for minutes before it closes. Only one that moves may slow the publisher down.
+  if (at != entries_.end() && at->second.is_standing && !publisher_.has_room(topic.tag, false)) return true;
   if (moved_to(topic.tag)) return true;
   if (topic.roster().has_sponsor() && !topic.multicast.caster().entry()) return true;
   // The members on this side of a partition go on getting events, as far as memory allows.
@@ -243,9 +246,12 @@ void DiskOutbox::watch_progress(Time now, Entry& entry) const {
   const OutboxLog::Backlog* stream = entry.log.front();
   const auto progress =
       stream ? std::pair{stream->incarnation, stream->released} : std::pair<Incarnation, Seq>{};
+  const bool has_moved = std::exchange(entry.progress, progress) != progress;
+  if (has_moved) entry.moved_at = now;
+  entry.is_standing = stream && now - entry.moved_at >= outbox_absorbs_after;
   if (!stream || peer_.membership.active().empty())
     entry.progress_at = never;
-  else if (std::exchange(entry.progress, progress) != progress || entry.progress_at == never ||
+  else if (has_moved || entry.progress_at == never ||
            std::ranges::any_of(peer_.links.all(), &LinkInfo::congested))
     entry.progress_at = now;
 }

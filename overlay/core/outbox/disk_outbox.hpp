@@ -65,6 +65,8 @@ class DiskOutbox {
     // While the peer has a neighbour: when the replicas last confirmed anything, and what that was.
     Time progress_at = never;
     std::pair<Incarnation, Seq> progress{};
+    Time moved_at{};           // the last change of `progress`
+    bool is_standing = false;  // Events wait, and none has been confirmed for a second.
 
     [[nodiscard]] TopicTag destination() const { return tag_of(log.destination()); }
   };
