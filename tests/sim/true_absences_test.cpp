@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a subscriber of a topic without replicas is told when it returns, and the overlay has no trace of the
 // events that it may have missed.
+#include "overlay/link/toy_crypto.hpp"
 #include "tests/sim/true_answers.hpp"
+#include "tools/sim/cluster/authority.hpp"
 
 namespace boato::sim {
 namespace {
@@ -248,6 +250,76 @@ TEST_F(TrueAnswers, AnOutboxDeliversAStreamThatBeganInAnImplicitTopic) {
   reconnect();
 
   EXPECT_THAT(heard.events, testing::Contains("kept"));
+}
+
+class NodesWithoutFolders : public TrueAnswers {
+ protected:
+  NodesWithoutFolders() : TrueAnswers{{}, 0, {}} {
+    for (std::uint32_t node = 0; node < 2; ++node) {
+      site.lifecycle().machine(site.lifecycle().add_peer()).make_memory_node();
+      site.lifecycle().seeds().fix(node, {});
+    }
+  }
+};
+
+TEST_F(NodesWithoutFolders, RecoverATopicWhoseUnlistedReplicaHasLeft) {
+  site.lifecycle().start(0);
+  const std::uint32_t device = site.add_device(false);
+  publish(open(0, "t", Contract{.order = Order::total}), "before");
+  site.lifecycle().leave(0);
+  site.pass(seconds{2});
+  // A leaf would bring the record like this, without the node register.
+  std::vector<std::byte> record;
+  append_stored(*site.peer(device).engine->core().directory().find("t"), record);
+  site.crash(device);
+  site.lifecycle().start(1);
+  site.peer(1).engine->core().remember(site.lifecycle().machine(1).now(), std::span{&record, 1}, {});
+  const auto topic = open(1, "t");
+  site.pass(seconds{30});
+
+  publish(topic, "after");
+}
+
+class GuardedOverlay : public TrueAnswers {
+ protected:
+  static CoreConfig with_authority() {
+    CoreConfig config;
+    config.access.authority = Authority{toy_crypto()}.id();
+    return config;
+  }
+  GuardedOverlay() : TrueAnswers{with_authority(), 1} {}
+
+  // The peer gets the rule at once, as a process does that reads its sockets before it looks at its grant.
+  void let_subscribe(std::uint32_t peer, std::uint64_t until_us) {
+    const auto rule = Authority{toy_crypto()}.grant(site.lifecycle().machine(peer).self(),
+                                                    {{{{}, {"t"}, {}}}, until_us}, ++version_);
+    for (const std::uint32_t holder : {0U, peer}) site.peer(holder).engine->core().add_rule(rule);
+  }
+
+ private:
+  std::uint64_t version_ = 1;
+};
+
+TEST_F(GuardedOverlay, ALeafContinuesATotalOrderAfterItsGrantHasLapsedUnnoticed) {
+  const auto topic = open(0, "t", ordered);
+  const std::uint32_t leaf = site.add_device(true);
+  const Heard& heard = subscribe(leaf, "t");
+  site.pass(seconds{2});
+  publish(topic, "before");
+  site.pass(seconds{1});
+
+  let_subscribe(leaf, site.peer(leaf).clock->wall_us() + 2'000'000);
+  site.pass(seconds{1});
+  site.lifecycle().pause(leaf);
+  site.pass(seconds{4});
+  publish(topic, "meanwhile");
+  let_subscribe(leaf, UINT64_MAX);
+  site.pass(seconds{1});
+  site.lifecycle().resume(leaf);
+  publish(topic, "after");
+  site.pass(seconds{20});
+
+  EXPECT_THAT(heard.events, ElementsAre("before", "meanwhile", "after"));
 }
 
 class SubscriberOfTheOnlyNode : public ReturningSubscriber {

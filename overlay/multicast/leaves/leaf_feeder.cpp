@@ -27,8 +27,10 @@ SeqRange LeafFeeder::Progress::skipped(std::uint64_t place, const Leaf& leaf, Se
 
 void LeafFeeder::attach(const LinkInfo& link, const MemberRecord& entry, StreamTag stream, bool resumes,
                         Effects& fx) {
-  const std::uint16_t filter =
-      context_.roster.gets_events(entry) ? interest_tag(entry.interest_text()) : std::uint16_t{0};
+  // A leaf does not fetch the announcements that were skipped for it, and its grant may be renewed unnoticed.
+  const bool is_served =
+      context_.to_all ? entry.interest != Interest::nothing : context_.roster.gets_events(entry);
+  const std::uint16_t filter = is_served ? interest_tag(entry.interest_text()) : std::uint16_t{0};
   if (!follows({link.id, stream, filter})) return detach(link.peer);
   if (leaves_.empty())
     context_.streams.each([&](StreamIndex, const Stream& s) { streams_[s.tag()].head = s.highest(); });

@@ -19,8 +19,12 @@ class Authority {
   [[nodiscard]] std::vector<std::byte> grant(const Self& peer) const {
     Rights rights{{}, UINT64_MAX};
     for (auto& patterns : rights.patterns) patterns = {"#"};
+    return grant(peer, rights, 1);
+  }
+  [[nodiscard]] std::vector<std::byte> grant(const Self& peer, const Rights& rights,
+                                             std::uint64_t version) const {
     return sign_rule(*peer.crypto, peer.network, secret_,
-                     {peer.id, id_, wire::AccessVerb::grant, 1, rights, {}});
+                     {peer.id, id_, wire::AccessVerb::grant, version, rights, {}});
   }
 
  private:
