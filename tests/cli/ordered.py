@@ -179,6 +179,7 @@ class Ordered(LabTest):
 
         subs[1].need(lambda: [s["state"] for s in subs[1].objects("status") if s["state"] in ("ready", "topic_refused")] ==
                      ["ready", "topic_refused", "ready"], "word that numbers do not count, and that others do")
+        subs[0].need(lambda: len(subs[0].objects("event")) == 6, "the events of both foundings")
         last = self.lab.run("pub", "orders", "last", "-W", "60s", "--json", "--join", young.address)
 
         self.assertEqual(last.objects()[0]["number"], 7, last.error)

@@ -26,10 +26,14 @@ class BadDisk:
 def spoil(store, text):
     """Changes one byte of every copy of the text. It writes in place, so the node may be running."""
     copies = 0
-    for path in pathlib.Path(store).glob("events.[dl]*"):
-        content, at = path.read_bytes(), -1
-        with open(path, "r+b") as file:
-            while (at := content.find(text, at + 1)) >= 0:
-                file.seek(at)
-                copies += file.write(bytes([text[0] ^ 1]))
+    paths = list(pathlib.Path(store).glob("events.[dl]*"))
+    while paths:
+        try:
+            with open(paths.pop(), "r+b") as file:
+                content, at = file.read(), -1
+                while (at := content.find(text, at + 1)) >= 0:
+                    file.seek(at)
+                    copies += file.write(bytes([text[0] ^ 1]))
+        except FileNotFoundError:  # The node has deleted the file, and may have moved the text to another one.
+            paths = list(pathlib.Path(store).glob("events.[dl]*"))
     assert copies > 0, f"{store} lacks {text}"
