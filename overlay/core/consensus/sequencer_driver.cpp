@@ -122,8 +122,9 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
     return topic.voter()->on_payload(now, stream, {kept->lost.front().first, kept->stored.frontier()},
                                      peer_.fx);
   // A new replica in memory starts a stream where its source does, and never gets the events before that.
-  if (kept && !topic.on_disk() && kept->begins > upto && topic.voter()->log().decided(stream) >= upto)
-    return topic.voter()->on_payload(now, stream, upto, peer_.fx);
+  if (const Seq committed = topic.voter()->log().decided(stream);
+      kept && !topic.on_disk() && kept->begins > upto && committed >= upto)
+    return topic.voter()->on_payload(now, stream, std::min(committed, Seq{kept->begins.raw() - 1}), peer_.fx);
   const auto index = topic.streams.find(tag);
   if (!index || !topic.streams[*index].accounted(upto)) return;
   const Seq needed = next(holder.stored_upto(tag));
