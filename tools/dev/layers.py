@@ -62,8 +62,8 @@ STRICT = {"node"}
 # "." stands for the files directly in the room's folder.
 FOLDERS = {
     "overlay/multicast": ["base", "tree", "repair", "selective", "start", "receive", "publish", "leaves", "."],
-    "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "ended", "delivery", "topics", "consensus",
-                     "directory", "leaves", "outbox", "fleet", "links", "inspect", "dispatch", "."],
+    "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "ended", "delivery", "topics", "outbox",
+                     "consensus", "directory", "leaves", "fleet", "links", "inspect", "dispatch", "."],
     "node/engine": ["base", "delivery", "publish", "access", "topics", "queues", "requests", "keys", ".", "api"],
     "node/host": ["base", "config", "net", "storage", "inspect", ".", "api", "backup"],
     "node": ["format", "config", "health", "server/base", "server/hub", "server/messaging", "server/admin", "server/socket",
