@@ -191,7 +191,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {1805, "queue", "an expiry from before an extension counts", "queues", 1},
       {1806, "queue", "two messages of one key are leased together", "queues", 1},
       {1807, "queue", "a new keeper repeats the client's leases", "queues", 1},
-      {1901, "register", "any storage node counts as a majority", "names", 6},
+      {1901, "register", "any storage node counts as a majority", "names", 25},
       {1902, "register", "a removal does not need the topic's replicas", "names", 18},
       {2001, "identity", "two boots from one image share an incarnation", "identity", 10},
       {2002, "identity", "a remembered declaration beats a restored one", "identity", 9},
