@@ -252,6 +252,29 @@ TEST_F(TrueAnswers, AnOutboxDeliversAStreamThatBeganInAnImplicitTopic) {
   EXPECT_THAT(heard.events, testing::Contains("kept"));
 }
 
+TEST_F(TrueAnswers, APublisherThatBecomesAReplicaStillDatesItsOwnEvents) {
+  Contract contract = on_disk;
+  contract.replicas = 1;
+  ASSERT_TRUE(open(0, "t", contract));
+  const std::uint32_t replica = site.replicas_of("t").front(), subscriber = site.add_device(false);
+  const Heard& heard = subscribe(subscriber, "t");
+  site.pass(seconds{1});
+  site.cut_off({subscriber});
+  site.reset_connections();
+  site.pass(seconds{2});
+  publish(open((replica + 1) % 3, "t"), "new");
+  PeerCore& core = site.peer(replica).engine->core();
+  contract = core.directory().find("t")->contract;
+  contract.replicas = 3;
+  ASSERT_TRUE(core.update_topic(site.lifecycle().machine(replica).now(), "t", contract));
+  site.pass(seconds{5});
+  ASSERT_EQ(site.replicas_of("t").size(), 3U);
+  reconnect();
+
+  EXPECT_THAT(heard.events, ElementsAre("new"));
+  EXPECT_THAT(heard.gaps, IsEmpty());
+}
+
 class NodesWithoutFolders : public TrueAnswers {
  protected:
   NodesWithoutFolders() : TrueAnswers{{}, 0, {}} {

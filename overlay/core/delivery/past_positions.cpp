@@ -129,10 +129,12 @@ PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Tim
   PastPositions past;
   past.is_intact_replica = topic.replica() && topic.replication->is_whole() && !topic.replication->lost;
   past.number = number_at(peer, topic, earliest);
-  if (is_newcomer(topic, latest)) latest = topic.replication->copied_at + Duration{1};
+  const Time copied = is_newcomer(topic, latest) ? topic.replication->copied_at + Duration{1} : latest;
   topic.streams.each([&](StreamIndex index, const Stream& stream) {
-    PastPosition position = position_at(peer, topic, index, latest);
-    if (earliest < latest) position.least = position_at(peer, topic, index, earliest).least;
+    // A newcomer has not copied its own events, so it knows their age.
+    const Time until = stream.tag() == topic.multicast.own_tag() ? latest : copied;
+    PastPosition position = position_at(peer, topic, index, until);
+    if (earliest < until) position.least = position_at(peer, topic, index, earliest).least;
     // A stream that has begun since then is listed too, because a late start may have skipped its events.
     if (stream.highest() > Seq{} || position.stream == topic.multicast.own_tag())
       past.streams.push_back({position.stream, std::min(position.least, position.most), position.most});
