@@ -182,8 +182,10 @@ class Member:
             self.cluster.note("leave")
             command = Child(self.cluster, f"leave-{run.name}", ["leave", "-W", "3s"], node=run.name)
             code = command.wait(self.cluster.patience)
-            self.cluster.log(f"leave {run.name}: exit {code} {command.last_error()}")
-            self.child.process.send_signal(signal.SIGTERM if code not in (0, 8) else 0)
+            self.cluster.log(f"leave {run.name} from {run.ended:.3f}: exit {code} {command.last_error()}")
+            if code not in (0, 8):
+                run.terminated = self.cluster.now()
+                self.child.process.send_signal(signal.SIGTERM)
             if self.child.wait(self.cluster.patience) is None:
                 self.cluster.record.troubles.append(f"{run.name} did not stop")
         self.stop(signal.SIGTERM)
