@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Proves that this peer knows every topic of one other peer. A comparison cannot do that, because its
 // messages leave out what does not fit. The check asks about the ranges of tags that are still open. An equal
-// fingerprint closes a range, and so does a list of topics that are known or that the other peer has sent.
+// fingerprint closes a range, and so does a list of topics that the directory has or has refused.
 // Peers of every release answer it.
 #pragma once
 
@@ -17,7 +17,7 @@ class DirectoryCheck {
  public:
   enum class Result : std::uint8_t {
     open,
-    some_refused,  // The directory has had every record, but was full or has rejected one.
+    some_refused,  // The check has ended, but the directory was full or has rejected a record.
     complete
   };
 

@@ -42,10 +42,9 @@ def may_be_in_memory(record, topic):
                for change in record.changes + record.queue_changes)
 
 
-def lacks_quorum_in_memory(record, topic, at, leaving):
+def lacks_quorum_in_memory(record, topic, at):
     """A topic in memory has no quorum for a hand-over while one replica is down and another has restarted."""
-    ended = [run for run in record.nodes
-             if run is not leaving and run.ended < at and run.peer in record.replicas.get(topic, ())]
+    ended = [run for run in record.nodes if run.ended < at and run.peer in record.replicas.get(topic, ())]
     lost = {run.peer for run in ended if run.back > at}
     restarted = {run.peer for run in ended} - lost
     return bool(lost and restarted) and may_be_in_memory(record, topic)
@@ -54,8 +53,7 @@ def lacks_quorum_in_memory(record, topic, at, leaving):
 def is_hand_over_excused(record, run):
     if is_drain_disturbed(record, run):
         return True
-    began = max(run.ended, run.terminated)
-    return bool(run.unfinished) and all(lacks_quorum_in_memory(record, topic, began, run) for topic in run.unfinished)
+    return bool(run.unfinished) and all(lacks_quorum_in_memory(record, topic, run.ended) for topic in run.unfinished)
 
 
 def check(record):

@@ -184,7 +184,6 @@ class Member:
             code = command.wait(self.cluster.patience)
             self.cluster.log(f"leave {run.name} from {run.ended:.3f}: exit {code} {command.last_error()}")
             if code not in (0, 8):
-                run.terminated = self.cluster.now()
                 self.child.process.send_signal(signal.SIGTERM)
             if self.child.wait(self.cluster.patience) is None:
                 self.cluster.record.troubles.append(f"{run.name} did not stop")

@@ -49,7 +49,7 @@ class Figures:
     pauses: dict = field(default_factory=dict)  # by kind of fault: the longest time without a receipt
     from_outboxes: int = 0  # the events whose loss from an outbox would fail the walk
     early: int = 0  # the subscriptions that started with their node and became ready
-    excuses: Counter = field(default_factory=Counter)  # by exception of docs/guarantees.md
+    excuses: Counter = field(default_factory=Counter)  # by the name of the exception
 
     @staticmethod
     def of(record):

@@ -40,7 +40,6 @@ class Run:
     code: int = None
     signalled: bool = False
     unfinished: tuple = ()  # the topics that it could not hand over
-    terminated: float = 0  # when TERM has followed a `leave` that failed
     pauses: list = field(default_factory=list)  # (from, until)
     clock: int = 0
     folder: bool = False  # it has a data folder
@@ -187,7 +186,7 @@ class Record:
     excused: set = field(default_factory=set)  # see excuse()
 
     def excuse(self, exception, case):
-        """Notes that an exception of docs/guarantees.md has kept this case from being a fault. Returns True."""
+        """Notes that a documented exception has kept this case from being a fault. Returns True."""
         self.excused.add((exception, case))
         return True
 

@@ -94,7 +94,7 @@ class WatchList {
     bool was_answered = false;
     int pins = 0;
     Time wanted_at{};
-    Time asked_at{};  // The last question has left no earlier.
+    Time asked_at{};  // The last question was sent at this time or later.
   };
 
   Watch& find_or_add(std::string_view pattern) {

@@ -80,7 +80,7 @@ bool DiskOutbox::takes(const TopicState& topic) const {
 bool DiskOutbox::holds_back(const TopicState& topic) const {
   const auto at = entries_.find(topic.tag);
   if (at != entries_.end() && (at->second.log.has_unsent() || at->second.awaits_restore)) return true;
-  // A link can be dead for minutes before it closes. Only one that moves may slow the publisher down.
+  // A dead link can stay open for minutes, so backpressure applies only while replicas confirm events.
   if (at != entries_.end() && at->second.is_standing && !publisher_.has_room(topic.tag, false)) return true;
   if (moved_to(topic.tag)) return true;
   if (topic.roster().has_sponsor() && !topic.multicast.caster().entry()) return true;

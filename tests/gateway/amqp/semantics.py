@@ -176,12 +176,7 @@ class ConsumerPriorities(AmqpTest):
         self.check(channel, channel.connection.channel(), exclusive=True)
 
     def test_at_two_nodes(self) -> None:
-        low, high = self.channel(1), self.channel(2)
-        # Just after their start, the two gateways may not know each other yet.
-        high.queue_declare("acquaintance")
-        self.listen(high, "acquaintance")
-        self.wait(lambda: low.queue_declare("acquaintance").method.consumer_count == 1, low)
-        self.check(low, high)
+        self.check(self.channel(1), self.channel(2))
 
 
 class Transactions(AmqpTest):
