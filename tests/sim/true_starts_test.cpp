@@ -203,6 +203,30 @@ TEST_F(TrueAnswers, APublisherWithASlowClockIsAskedAgainOnceItHasBegun) {
   EXPECT_THAT(heard.gaps, IsEmpty());
 }
 
+// The frozen member keeps the survey open.
+TEST_F(TrueAnswers, APublisherWithASlowClockIsAskedAgainAfterItsRestart) {
+  const std::uint32_t frozen = site.add_device(false);
+  site.lifecycle().skew_clock(1, minutes{2}, 0);
+  subscribe(frozen, "t");
+  const Heard& heard = subscribe(1, "t");
+  const auto topic = open(0, "t");
+  site.pass(seconds{5});
+  site.lifecycle().pause(frozen);
+  const auto publish_unawaited = [&](const Result<Topic>& at, const std::string& text) {
+    ASSERT_TRUE(TopicAccess::publish(*at, bytes(text), {}));
+    site.pass(milliseconds{200});
+  };
+  publish_unawaited(topic, "first");
+  site.crash(0);
+  site.lifecycle().start(0);
+  publish_unawaited(open(0, "t"), "second");
+  site.lifecycle().resume(frozen);
+  site.pass(seconds{10});
+
+  EXPECT_THAT(heard.events, ElementsAre("first", "second"));
+  EXPECT_THAT(heard.gaps, IsEmpty());
+}
+
 TEST_F(TrueAnswers, ATotalOrderThatReplacesATopicHasNoHoleAfterItsStart) {
   subscribe(0, "t");
   const auto first = open(1, "t"), second = open(site.add_device(false), "t");

@@ -142,7 +142,8 @@ StreamTag StartGate::tag_of(const StreamKey& stream) const {
   return wire::stream_tag(*self_.crypto, topic_, stream.publisher, stream.incarnation);
 }
 
-// Without replicas, a stream may come from members that were out of reach during an earlier survey.
+// Without replicas, each stream gets a survey that begins after its arrival, unless its publisher answers an
+// earlier one. That survey may have missed the publisher, or have heard an earlier process of it.
 std::optional<StartEvidence::Bounds> StartGate::bounds_of(const StreamKey& stream) {
   const auto bounds = evidence_ ? evidence_->of(tag_of(stream)) : std::nullopt;
   if (!bounds || has_replicas_ || bounds->is_first_hand || asked_about_.contains(stream)) return bounds;
@@ -204,7 +205,8 @@ std::optional<GapNotice> StartGate::admit(Time now, const GapNotice& gap, const 
 void StartGate::hold(Time now, const StreamKey& stream, Held item) {
   held_since_ = std::min(held_since_, now);
   item.held_at = std::min(item.held_at, now);
-  if (waiting_.insert(stream).second) ask_about(stream);
+  if (waiting_.insert(stream).second && evidence_ && !evidence_->is_complete)
+    evidence_->awaited.insert(stream.publisher);
   held_bytes_ += held_cost(item);
   held_.push_back(std::move(item));
   while (held_bytes_ > gate_bytes_max && held_.size() > 1) drop_oldest();
@@ -234,13 +236,10 @@ void StartGate::on_late_start(DeliveryStart skipped, std::optional<Order> order)
 void StartGate::set_evidence(std::shared_ptr<StartEvidence> evidence) {
   evidence_ = std::move(evidence);
   judged_revision_ = 0;
-  for (const StreamKey& stream : waiting_) ask_about(stream);
-}
-
-void StartGate::ask_about(const StreamKey& stream) {
-  if (!evidence_ || evidence_->is_complete) return;
-  evidence_->awaited.insert(stream.publisher);
-  asked_about_.insert(stream);
+  for (const StreamKey& stream : waiting_) {
+    evidence_->awaited.insert(stream.publisher);
+    asked_about_.insert(stream);
+  }
 }
 
 std::deque<StartGate::Held> StartGate::take_judgeable() {

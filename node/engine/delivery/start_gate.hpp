@@ -103,7 +103,6 @@ class StartGate {
   [[nodiscard]] StreamTag tag_of(const StreamKey& stream) const;
   [[nodiscard]] std::optional<StartEvidence::Bounds> bounds_of(const StreamKey& stream);
   void hold(Time now, const StreamKey& stream, Held item);
-  void ask_about(const StreamKey& stream);
   void drop_oldest();
   void drop_held();
   void judge_skipped();
