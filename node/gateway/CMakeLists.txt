@@ -10,6 +10,7 @@ add_library(boato_gateway STATIC
   common/gateway.cpp
   common/metadata.cpp
   common/presence.cpp
+  common/running_gateways.cpp
   common/scram.cpp
   common/stream.cpp
   common/table.cpp

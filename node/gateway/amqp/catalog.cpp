@@ -53,7 +53,7 @@ TableChange Catalog::erasure(const std::string& key) const {
 
 bool Catalog::is_live(const Owner& owner) const {
   if (owner.peer == self_.peer) return owner.run == self_.run;
-  return std::ranges::count(table_->gateways(), owner.peer, &Member::id) > 0;
+  return table_->presence().is_running(owner.peer);
 }
 
 bool Catalog::is_gone(const Owner& owner) {

@@ -16,23 +16,22 @@ Result<std::unique_ptr<Presence>> Presence::join(Context& context, std::string_v
       context.peer.subscribe(name, {}, context.loop.here([self](const Item& item) { self->on_item(item); }));
   if (!subscription) return subscription.error();
   presence->subscription_ = std::move(*subscription);
-  presence->gateways_ = presence->topic_.members();
+  presence->running_.on_roster(presence->topic_.members());
   presence->seconds_ = context.loop.every(std::chrono::seconds{1}, [self] { self->on_second(); });
   return presence;
 }
 
 bool Presence::is_first() const {
-  return std::ranges::none_of(gateways_,
+  return std::ranges::none_of(gateways(),
                               [this](const Member& other) { return other.id < context_.peer.id(); });
 }
 
 void Presence::read_members() {
   topic_.members_async(context_.loop.here([this](const Result<std::vector<Member>>& members) {
-    gateways_ = members ? *members : std::vector<Member>{};
-    std::erase_if(gateways_, [](const Member& member) { return !member.receives; });
-    std::erase_if(versions_, [&](const auto& entry) {
-      return std::ranges::count(gateways_, entry.first, &Member::id) == 0;
-    });
+    std::vector<Member> listed = members ? *members : std::vector<Member>{};
+    std::erase_if(listed, [](const Member& member) { return !member.receives; });
+    running_.on_roster(std::move(listed));
+    std::erase_if(versions_, [&](const auto& entry) { return !is_running(entry.first); });
     release_waiters();
   }));
 }
@@ -67,15 +66,16 @@ void Presence::await(std::uint64_t version, std::function<void(const Result<void
 
 void Presence::on_second() {
   constexpr int seconds_max = 30;
+  running_.on_second();
   read_members();
   for (Waiter& waiter : waiters_) ++waiter.seconds;
   while (!waiters_.empty() && waiters_.front().seconds > seconds_max) {
     const Waiter waiter = std::move(waiters_.front());
     waiters_.pop_front();
     std::string detail = "the change is stored, but these gateways have not applied it:";
-    for (const Member& gateway : gateways_)
-      if (gateway.id != context_.peer.id() && versions_[gateway.id] < waiter.version)
-        detail += ' ' + to_text(gateway.id);
+    for (const PeerId& gateway : running_.all())
+      if (gateway != context_.peer.id() && versions_[gateway] < waiter.version)
+        detail += ' ' + to_text(gateway);
     context_.log("warn", "table.lagging", detail);
     waiter.done(Error{Errc::timeout, detail});
   }
@@ -84,8 +84,8 @@ void Presence::on_second() {
 void Presence::release_waiters() {
   if (waiters_.empty()) return;
   std::uint64_t everywhere = UINT64_MAX;
-  for (const Member& gateway : gateways_)
-    if (gateway.id != context_.peer.id()) everywhere = std::min(everywhere, versions_[gateway.id]);
+  for (const PeerId& gateway : running_.all())
+    if (gateway != context_.peer.id()) everywhere = std::min(everywhere, versions_[gateway]);
   while (!waiters_.empty() && waiters_.front().version <= everywhere) {
     const auto done = std::move(waiters_.front().done);
     waiters_.pop_front();

@@ -3,6 +3,7 @@
 // They meet in the topic "boato/PROTOCOL/gateways", whose events are table versions. Loop thread only.
 #pragma once
 
+#include "node/gateway/common/running_gateways.hpp"
 #include "node/gateway/common/service.hpp"
 
 #include <list>
@@ -16,7 +17,10 @@ class Presence {
   [[nodiscard]] static Result<std::unique_ptr<Presence>> join(Context& context, std::string_view protocol);
 
   // The gateways with their peers' attributes, this one included. It may be a second behind.
-  [[nodiscard]] const std::vector<Member>& gateways() const { return gateways_; }
+  [[nodiscard]] const std::vector<Member>& gateways() const { return running_.listed(); }
+  // It also counts a gateway that has written to the table, and is not in that list yet.
+  [[nodiscard]] bool is_running(const PeerId& gateway) const { return running_.contains(gateway); }
+  void on_write(const PeerId& writer) { running_.on_write(writer); }
   // This gateway has the lowest ID, so it does the work that one gateway does for all.
   [[nodiscard]] bool is_first() const;
   // It is called when another gateway has announced a version.
@@ -47,7 +51,7 @@ class Presence {
   Context& context_;
   Topic topic_;
   Subscription subscription_;
-  std::vector<Member> gateways_;
+  RunningGateways running_;
   std::map<PeerId, std::uint64_t> versions_;
   std::list<Waiter> waiters_;
   std::uint64_t announced_ = 0;

@@ -17,7 +17,7 @@ struct Table::Replica {
   TableState state;
   bool live = false;  // false: it is reading the log, and the loop will get the result as a whole
   std::uint64_t version = 0;
-  std::function<void(const TableState::Applied&, std::uint64_t)> on_applied;
+  std::function<void(const TableState::Applied&, std::uint64_t, const PeerId& writer)> on_applied;
   std::function<void(const TableEntries&, std::uint64_t)> on_restored;
 
   // The options own the replica, so it lives as long as the machine.
@@ -27,7 +27,7 @@ struct Table::Replica {
     options.apply = [own](const Event& operation) {
       const TableState::Applied applied =
           own->state.apply(operation.text(), own->version = operation.number());
-      if (own->live && applied.done) own->on_applied(applied, own->version);
+      if (own->live && applied.done) own->on_applied(applied, own->version, operation.id().publisher);
       return applied.done ? std::string{write_done} : std::string{};
     };
     options.snapshot = [own] { return own->state.snapshot(); };
@@ -89,10 +89,12 @@ void Table::connect() {
   if (machine_ || std::exchange(connecting_, true)) return;
   announced_meanwhile_ = false;
   auto replica = std::make_shared<Replica>();
-  replica->on_applied = context_.loop.here([this](const TableState::Applied& applied, std::uint64_t version) {
-    on_changes(applied.changed);
-    if (applied.confirmed) presence_->announce(version);
-  });
+  replica->on_applied = context_.loop.here(
+      [this](const TableState::Applied& applied, std::uint64_t version, const PeerId& writer) {
+        presence_->on_write(writer);
+        on_changes(applied.changed);
+        if (applied.confirmed) presence_->announce(version);
+      });
   replica->on_restored = context_.loop.here([this](const TableEntries& entries, std::uint64_t version) {
     on_restored(entries);
     presence_->announce(version);

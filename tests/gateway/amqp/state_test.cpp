@@ -5,6 +5,7 @@
 #include "node/gateway/amqp/v1/address.hpp"
 #include "node/gateway/amqp/v1/conversion.hpp"
 #include "node/gateway/amqp/v1/encoding.hpp"
+#include "node/gateway/common/running_gateways.hpp"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -205,6 +206,31 @@ TEST(AmqpVersion1, ABodyOfSeveralSectionsStaysWholeAndACutOneIsRefused) {
   EXPECT_TRUE(v1::write_message(read->message, 0).ends_with(body));
   for (std::size_t size = first.size() + 1; size < body.size(); ++size)
     EXPECT_FALSE(v1::read_message(body.substr(0, size))) << size;
+}
+
+TEST(AmqpGateways, AWriterRunsBeforeTheRosterListsIt) {
+  const PeerId old{{1}}, added{{2}}, stranger{{3}};
+  RunningGateways gateways;
+  gateways.on_roster({{old}});
+  for (const PeerId& writer : {added, stranger}) gateways.on_write(writer);
+  EXPECT_THAT(gateways.all(), ElementsAre(old, added, stranger));
+
+  gateways.on_roster({{old}, {added}});
+  for (int second = 0; second < 6; ++second) gateways.on_second();
+
+  EXPECT_THAT(gateways.all(), ElementsAre(old, added));
+}
+
+TEST(AmqpGateways, ALateWriteDoesNotBringBackAGatewayThatHasLeft) {
+  const PeerId gateway{{1}};
+  RunningGateways gateways;
+  gateways.on_roster({{gateway}});
+  gateways.on_roster({});
+
+  gateways.on_write(gateway);
+
+  EXPECT_FALSE(gateways.contains(gateway));
+  EXPECT_THAT(gateways.all(), IsEmpty());
 }
 
 }  // namespace
