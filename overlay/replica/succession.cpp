@@ -274,6 +274,7 @@ void Succession::ask_again(Time now, Effects& fx) {
 
 void Succession::give_up(Time now) {
   step_.reset();
+  gathers_ = false;
   until_ = never;
   due_ = next_look(now);
 }

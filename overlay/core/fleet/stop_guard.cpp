@@ -11,6 +11,9 @@ namespace {
 
 // A replica that hangs looks like one that is catching up, so it is not awaited for long.
 constexpr Duration stop_answer_within = std::chrono::seconds{2};
+// Two stopping replicas that propose again at once would each cancel the other's ballot.
+constexpr Duration rescue_pause_least = std::chrono::milliseconds{50},
+                   rescue_pause_max = std::chrono::seconds{1};
 
 }  // namespace
 
@@ -83,6 +86,16 @@ std::optional<wire::ReplicaSet> StopGuard::rescue(Time now, const TopicRecord& r
   return wire::ReplicaSet{next};
 }
 
+// A proposal waits for its members, so it must be replaced when one of them ends. A stopping replica still
+// votes, but a stopping newcomer takes no topic.
+std::size_t StopGuard::count_available(const TopicRecord& record, const wire::ReplicaSet& proposed) const {
+  return static_cast<std::size_t>(std::ranges::count_if(proposed.voters(), [&](const PeerId& id) {
+    const NodeEntry* newcomer = record.replicas.has(id) ? nullptr : peer_.nodes.find(id);
+    return newcomer ? newcomer->up() && newcomer->phase == wire::NodePhase::running
+                    : peer_.links.find(id) != nullptr;
+  }));
+}
+
 std::vector<StopRisk> StopGuard::advance(Time now) {
   began_ = std::min(began_, now);
   peer_.handing_over = true;
@@ -104,10 +117,16 @@ std::vector<StopRisk> StopGuard::advance(Time now) {
     } else if (const auto next = rescue(now, *record)) {
       risk->may_end = risk->is_handover = true;
       Succession& succession = *topics_.edit(*topic).replication->succession;
-      const bool is_new =
-          std::exchange(rescued_[topic->tag], record->configuration()) != record->configuration();
-      if (topic->replication->is_whole() && (is_new || !succession.proposing()))
+      Rescue& proposed = rescued_[topic->tag];
+      const bool is_outdated = proposed.replaces != record->configuration() ||
+                               proposed.available != count_available(*record, proposed.replicas);
+      if (succession.proposing()) proposed.retry_at = now + peer_.rng.jitter(proposed.pause);
+      if (topic->replication->is_whole() &&
+          (is_outdated || (!succession.proposing() && now >= proposed.retry_at))) {
+        proposed = {record->configuration(), *next, count_available(*record, *next),
+                    is_outdated ? rescue_pause_least : std::min(2 * proposed.pause, rescue_pause_max)};
         succession.propose_now(now, *next, peer_.fx);
+      }
     }
     risks.push_back(std::move(*risk));
   }

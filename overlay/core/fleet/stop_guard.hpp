@@ -27,17 +27,28 @@ class StopGuard {
   [[nodiscard]] std::optional<std::string> obstacle_to_refill(Time now, Time since);
 
  private:
+  // What this peer has last proposed for a topic.
+  struct Rescue {
+    std::uint64_t replaces = 0;  // the number of a configuration
+    wire::ReplicaSet replicas{};
+    std::size_t available = 0;  // of these replicas, at the time of the proposal
+    Duration pause{};           // after a refusal
+    Time retry_at{};
+  };
+
   [[nodiscard]] std::optional<StopRisk> risk_without(Time now, const TopicRecord& record, const PeerId& node,
                                                      Time since);
   [[nodiscard]] bool stays_up(const PeerId& replica) const;
   [[nodiscard]] std::optional<wire::ReplicaSet> rescue(Time now, const TopicRecord& record) const;
+  [[nodiscard]] std::size_t count_available(const TopicRecord& record,
+                                            const wire::ReplicaSet& proposed) const;
 
   PeerContext& peer_;
   TopicTable& topics_;
   const ReplicaPlacer& placer_;
   CatchUpSurvey& survey_;
   Time began_ = never;
-  std::map<TopicTag, std::uint64_t> rescued_;  // the configuration that this peer has proposed to replace
+  std::map<TopicTag, Rescue> rescued_;
 };
 
 }  // namespace boato
