@@ -264,6 +264,7 @@ target_sources(boato PRIVATE
   core/directory/directory_follower.cpp
   core/directory/lease_keeper.cpp
   core/directory/name_lookup.cpp
+  core/directory/stopped_nodes.cpp
   core/directory/topic_mover.cpp
   core/dispatch/frame_router.cpp
   core/dispatch/history_router.cpp
@@ -277,6 +278,7 @@ target_sources(boato PRIVATE
   core/ended/waiting_requests.cpp
   core/base/address_evidence.cpp
   core/fleet/copy_cleaner.cpp
+  core/fleet/first_contact.cpp
   core/fleet/fleet.cpp
   core/fleet/majority_check.cpp
   core/fleet/name_decider.cpp

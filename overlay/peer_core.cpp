@@ -597,7 +597,8 @@ bool PeerCore::supports(const Contract& contract) { return TopicManager::is_supp
 LookupState PeerCore::ask_about(Time now, std::string_view name, Time since) {
   const Step core = step(now);
   const LookupState state = core->names.poll(now, name, since);
-  if (state == LookupState::pending && self().is_leaf()) core->finish_step(now);
+  if ((state == LookupState::pending && self().is_leaf()) || !core->peer.fx.dials().empty())
+    core->finish_step(now);
   return state;
 }
 bool PeerCore::is_out_of_touch(Time now) const { return parts().peer.reach.is_out_of_touch(now); }

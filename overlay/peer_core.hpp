@@ -190,8 +190,8 @@ class PeerCore {
   // begun before `since` does not count.
   [[nodiscard]] LookupState ask_about(Time now, std::string_view name, Time since = {});
   // The same for a caller that goes on with what the reachable peers know. False: call it again.
-  [[nodiscard]] bool look_up(Time now, std::string_view name) {
-    return ask_about(now, name) != LookupState::pending;
+  [[nodiscard]] bool look_up(Time now, std::string_view name, Time since = {}) {
+    return ask_about(now, name, since) != LookupState::pending;
   }
   // Opens a topic. An unknown name is created, and an implicit topic gives way to a contract.
   // Each call needs one close_topic with the same use and

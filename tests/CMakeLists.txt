@@ -180,7 +180,9 @@ if(BOATO_BUILD_TESTS)
     sim/work_storm_test.cpp
     sim/true_absences_test.cpp
     sim/true_answers_test.cpp
+    sim/true_lookups_test.cpp
     sim/true_starts_test.cpp
+    sim/true_stops_test.cpp
     sim/world_graph_test.cpp
     sim/world_test.cpp
     LINK boato_sim

@@ -27,6 +27,7 @@ void CoreParts::finish_step(Time now) {
     if (peer.self.is_leaf()) uplink.on_active_changed(now);
     peer.directory.on_active(now, peer.active_links(), peer.fx);
     leases.on_active_changed(now);
+    fleet.outages().on_neighbours_changed(now);
   }
   names.finish_step(now);
   record_feed.finish_step(now);
@@ -110,7 +111,8 @@ bool CoreParts::remove_link(Time now, LinkId link, CloseReason why) {
 void CoreParts::fail_dial(Time now, const DialWish& dial) {
   links.on_dial_failed(now, dial);
   direct.on_dial_failed(dial.peer);
-  fleet.watch().on_dial_failed(now, dial);
+  fleet.on_dial_failed(now, dial);
+  names.stopped_nodes().on_dial_failed(now, dial);
 }
 
 Time CoreParts::next_deadline() const {

@@ -71,8 +71,11 @@ ResponderSurvey::Candidate* ResponderSurvey::learn(Bytes statement) {
 }
 
 void ResponderSurvey::read_directory(Time now) {
-  if (looking_up_ == 0 && looked_up_ < round_ && core_.joined()) looking_up_ = round_;
-  if (looking_up_ != 0 && core_.look_up(now, topic_)) {
+  if (looking_up_ == 0 && looked_up_ < round_ && core_.joined()) {
+    looking_up_ = round_;
+    looking_up_since_ = round_at_;
+  }
+  if (looking_up_ != 0 && core_.look_up(now, topic_, looking_up_since_)) {
     looked_up_ = std::exchange(looking_up_, 0);
     if (looked_up_ < round_) due_ = now;
   }

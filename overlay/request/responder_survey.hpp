@@ -91,7 +91,7 @@ class ResponderSurvey {
   std::uint64_t round_ = 0, completed_ = 0;
   std::uint64_t looking_up_ = 0, looked_up_ = 0;  // rounds; `looking_up_` is 0 without an open lookup
   std::uint64_t roster_digest_ = 0;
-  Time round_at_{}, due_ = never;
+  Time round_at_{}, looking_up_since_{}, due_ = never;
   bool changed_ = false, choosing_ = false;
 };
 

@@ -104,18 +104,23 @@ struct NodePush {
 // The sender has had no neighbour for a while. Receiver: answer OUTAGE_ANSWER.
 struct OutageQuery {
   static constexpr Kind kind = Kind::outage_query;
-  std::uint64_t since_ms = 0;  // The outage began so long ago.
-  Incarnation last_run{};      // of the receiver, if it was a neighbour until then
-  static constexpr auto fields = Fields<&OutageQuery::since_ms, &OutageQuery::last_run>{};
+  std::uint64_t since_ms = 0;     // The outage began so long ago.
+  Incarnation last_run{};         // of the receiver, if it was a neighbour until then
+  bool is_first_contact = false;  // The outage began with the sender's start.
+  bool saw_no_silence = false;    // Until the first contact, hosts have accepted or refused all its dials.
+  static constexpr auto fields = Fields<&OutageQuery::since_ms, &OutageQuery::last_run,
+                                        &OutageQuery::is_first_contact, &OutageQuery::saw_no_silence>{};
 };
 
 // A node that has lost the traces of an outage also sends it unasked, to neighbours that are no nodes.
 // `running_ms` is then the time since the outage began.
 struct OutageAnswer {
   static constexpr Kind kind = Kind::outage_answer;
-  bool is_unbroken = false;      // The overlay has not lost its memory of any part of that time.
-  std::uint64_t running_ms = 0;  // It has run for at most so long in that time.
-  static constexpr auto fields = Fields<&OutageAnswer::is_unbroken, &OutageAnswer::running_ms>{};
+  bool is_unbroken = false;       // The overlay has not lost its memory of any part of that time.
+  std::uint64_t running_ms = 0;   // It has run for at most so long in that time.
+  bool is_first_contact = false;  // as in the query
+  static constexpr auto fields =
+      Fields<&OutageAnswer::is_unbroken, &OutageAnswer::running_ms, &OutageAnswer::is_first_contact>{};
 };
 
 enum class VoteStep : std::uint8_t {

@@ -165,6 +165,83 @@ TEST_F(TrueAnswers, ANodeThatStartsCutOffGetsAGapIfTheOthersHaveRestarted) {
   EXPECT_THAT(pattern.gaps, ElementsAre("absence"));
 }
 
+// A peer subscribes in its first run, before it has reached its seed.
+class Newcomer : public TrueAnswers, public testing::WithParamInterface<std::string_view> {
+ protected:
+  Newcomer() : TrueAnswers{{}, 0, {}} {
+    for (std::uint32_t node = 0; node < 3; ++node) site.disks().add(site.lifecycle().add_peer());
+    site.lifecycle().add_peer();
+    site.lifecycle().seeds().fix(0, {});
+    for (const std::uint32_t peer : {1U, 2U, newcomer}) site.lifecycle().seeds().fix(peer, {address_of(0)});
+    if (GetParam() == "node") site.disks().add(newcomer);
+    if (GetParam() == "leaf") site.lifecycle().make_leaf(newcomer);
+  }
+  void start_nodes() {
+    for (std::uint32_t node = 0; node < 3; ++node) site.lifecycle().start(node);
+    site.pass(seconds{3});
+  }
+  void start_newcomer() {
+    site.lifecycle().start(newcomer);
+    pattern = &begin_subscription(newcomer, "+");
+    named = &begin_subscription(newcomer, "t");
+    site.pass(seconds{8});
+  }
+  // The event has no subscriber, and no process remembers its topic afterwards.
+  void publish_and_crash_nodes() {
+    publish(open(1, "t"), "event");
+    for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+  }
+
+  static constexpr std::uint32_t newcomer = 3;
+  const Heard *pattern = nullptr, *named = nullptr;
+};
+INSTANTIATE_TEST_SUITE_P(Kinds, Newcomer, testing::Values("node", "program", "leaf"));
+
+TEST_P(Newcomer, GetsAGapIfTheNodesHaveRestartedBeyondAPartition) {
+  site.cut_off({newcomer});
+  start_nodes();
+  start_newcomer();
+  publish_and_crash_nodes();
+  start_nodes();
+  reconnect();
+
+  EXPECT_THAT(pattern->gaps, testing::Contains("absence"));
+  EXPECT_THAT(named->gaps, ElementsAre("absence"));
+}
+
+TEST_P(Newcomer, GetsAGapIfOtherNodesHaveRunWhileItsSeedWasDown) {
+  start_nodes();
+  site.crash(0);
+  start_newcomer();
+  publish_and_crash_nodes();
+  start_nodes();
+  site.pass(minutes{1});
+
+  EXPECT_THAT(pattern->gaps, testing::Contains("absence"));
+  EXPECT_THAT(named->gaps, ElementsAre("absence"));
+}
+
+TEST_P(Newcomer, GetsNoGapIfItsSeedHasRunThroughout) {
+  site.cut_off({newcomer});
+  start_nodes();
+  start_newcomer();
+  reconnect();
+
+  EXPECT_THAT(pattern->gaps, IsEmpty());
+  EXPECT_THAT(named->gaps, IsEmpty());
+}
+
+TEST_P(Newcomer, GetsNoGapIfItHasStartedBeforeANewOverlay) {
+  site.lifecycle().start(0);  // The host of the seed is on, and refuses connections.
+  site.crash(0);
+  start_newcomer();
+  start_nodes();
+  site.pass(minutes{1});
+
+  EXPECT_THAT(pattern->gaps, IsEmpty());
+  EXPECT_THAT(named->gaps, IsEmpty());
+}
+
 TEST_P(ReturningSubscriber, GetsNoGapIfANodeHasAlwaysRun) {
   for (std::uint32_t node = 0; node < 3; ++node) {
     site.crash(node);
@@ -388,6 +465,25 @@ TEST_P(SubscriberOfTheOnlyNode, GetsAGapForARunThatItHasNotSeen) {
   reconnect();
 
   EXPECT_THAT(heard->gaps, ElementsAre("absence"));
+}
+
+// The outage begins before the subscriber's first sweep.
+TEST_P(SubscriberOfTheOnlyNode, GetsAGapForARunThatItHasMissedJustAfterItsStart) {
+  site.crash(device);
+  site.lifecycle().start(device);
+  const Heard& early = begin_subscription(device, "+");
+  ASSERT_TRUE(site.await([&] { return early.is_ready; }));
+  site.crash(0);
+  site.pass(milliseconds{100});
+  site.cut_off({device});
+  site.lifecycle().start(0);
+  site.pass(seconds{3});
+  publish(open(0, "u"), "event");
+  site.crash(0);
+  site.lifecycle().start(0);
+  reconnect();
+
+  EXPECT_TRUE(early.last_gap_at.contains("+"));
 }
 
 TEST_F(TrueAnswers, NeitherHalfOfAnEvenSplitForgetsAPublisherThatTheOtherHasMissed) {

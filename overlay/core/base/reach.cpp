@@ -59,6 +59,19 @@ bool Reach::may_decide_elsewhere(const std::function<bool(const PeerId&)>& is_si
   return 2 * std::ranges::count_if(nodes, is_here) < std::ssize(nodes) || is_younger_half(nodes, is_here);
 }
 
+std::vector<const NodeEntry*> Reach::stopped_deciders() const {
+  if (!may_decide_elsewhere()) return {};
+  std::vector<const NodeEntry*> nodes = defining_nodes(peer_.nodes);
+  std::erase_if(nodes, [&](const NodeEntry* node) {
+    return node->phase < wire::NodePhase::stopped || node->id == peer_.self.id;
+  });
+  return nodes;
+}
+
+void Reach::set_stopped_nodes_silent(bool are_silent) {
+  if (std::exchange(are_stopped_nodes_silent_, are_silent) != are_silent) counted_revision_ = 0;
+}
+
 // Either half of an even split may be all that is left, so neither is a minority.
 void Reach::count_nodes() {
   const NodeRegister& nodes = peer_.nodes;
@@ -75,7 +88,8 @@ void Reach::count_nodes() {
   const std::vector<const NodeEntry*> counted = counted_nodes();
   const auto up = std::ranges::count_if(counted, &NodeEntry::up);
   may_be_minority_ = !met_a_node_ && !peer_.self.is_leaf() && 2 * up < std::ssize(defining_nodes(nodes));
-  may_be_outvoted_ = up < std::ssize(counted) && may_decide_elsewhere();
+  are_stopped_nodes_silent_ = are_stopped_nodes_silent_ && may_decide_elsewhere();
+  may_be_outvoted_ = are_stopped_nodes_silent_ || (up < std::ssize(counted) && may_decide_elsewhere());
   lacks_most_ = !counted.empty() && 2 * up <= std::ssize(counted);
   in_younger_half_ = is_younger_half(counted, &NodeEntry::up);
   if (std::exchange(in_minority_, 2 * up < std::ssize(counted)) && !in_minority_) has_silent_nodes_ = false;

@@ -68,6 +68,8 @@ class Reach {
                                      const std::function<bool(const NodeEntry*)>& belongs) const;
   // The nodes that are down, have stopped or are silent can declare a topic without the others.
   [[nodiscard]] bool may_decide_elsewhere(const std::function<bool(const PeerId&)>& is_silent = {}) const;
+  // The nodes that have stopped in order, if may_decide_elsewhere() holds.
+  [[nodiscard]] std::vector<const NodeEntry*> stopped_deciders() const;
 
   // The peer had neighbours before its restart. It counts as cut off for a while, unless it finds one.
   void expect_neighbours(Time now);
@@ -82,6 +84,9 @@ class Reach {
   void note_suspension() { in_touch_since_ = never; }
   // A node may still run behind a partition.
   void note_silent_node() { has_silent_nodes_ = true; }
+  // The host of one of stopped_deciders() does not refuse connections. It takes effect with the next update,
+  // so that the guests learn of it before a lookup ends.
+  void set_stopped_nodes_silent(bool are_silent);
   // The other end of the link has sent these wire::LinkRoles.
   void on_roles(LinkInfo& link, std::uint32_t roles);
   // Call it after each step.
@@ -106,8 +111,9 @@ class Reach {
   bool in_younger_half_ = false;  // It reaches half of the storage nodes, but not the oldest.
   bool lacks_most_ = false;       // It reaches at most half of the storage nodes.
   bool may_be_minority_ = false;  // It is one if the stopped nodes have started again.
-  bool may_be_outvoted_ = false;  // A node is down, and can decide with those that have stopped.
-  bool is_unfounded_ = false;     // No storage node in the register is admitted yet.
+  bool may_be_outvoted_ = false;  // Nodes that may run beyond a partition can decide without the others.
+  bool are_stopped_nodes_silent_ = false;
+  bool is_unfounded_ = false;  // No storage node in the register is admitted yet.
   bool met_a_peer_ = false, met_a_node_ = false;
   bool last_link_was_silent_ = false, cut_off_ = false;
   Time neighbours_expected_until_{}, guests_expected_until_{}, isolated_until_{};

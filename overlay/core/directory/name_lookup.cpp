@@ -110,6 +110,10 @@ NameLookup::Outcome NameLookup::advance(Time now, std::string_view name) {
     if (now >= lookup.until) lookup = start(now, name);
     return {};
   }
+  if (!is_guest && !peer_.domains.carrier(name) && stopped_nodes_.awaits_refusals(now, lookup.began)) {
+    lookup.until = std::max(lookup.until, now);
+    return {};
+  }
   if (lookup.answered.empty() || !lookup.missing.empty()) {
     Lookup again = start(now, name);
     const bool has_asked = !again.unanswered.empty();

@@ -5,6 +5,7 @@
 
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/directory/lookup_state.hpp"
+#include "overlay/core/directory/stopped_nodes.hpp"
 
 #include <functional>
 #include <map>
@@ -42,6 +43,7 @@ class NameLookup {
   void on_push(TopicTag tag, Bytes statements);
   // Forgets the lookups that nobody polls any more.
   void expire(Time now);
+  [[nodiscard]] StoppedNodes& stopped_nodes() { return stopped_nodes_; }
 
  private:
   struct Lookup {
@@ -71,6 +73,7 @@ class NameLookup {
   [[nodiscard]] bool awaits_answers(Time now, const Lookup& lookup) const;
 
   PeerContext& peer_;
+  StoppedNodes stopped_nodes_{peer_};
   std::map<std::string, Lookup, std::less<>> lookups_;
   std::map<std::string, std::vector<Question>> questions_;
   std::uint32_t last_token_ = 0;

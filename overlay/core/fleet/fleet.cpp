@@ -51,6 +51,11 @@ void Fleet::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
     majority_.on_break(now);
 }
 
+void Fleet::on_dial_failed(Time now, const DialWish& dial) {
+  watch_.on_dial_failed(now, dial);
+  first_contact_.on_dial_failed(dial);
+}
+
 void Fleet::on(Time now, const LinkInfo& from, const wire::NodeDigest& message) {
   gossip_.on(now, from, message);
   changes_.advance(now);
@@ -75,6 +80,7 @@ void Fleet::on(Time now, const LinkInfo& from, const wire::VoteReply& message) {
 
 // The source has sent an older entry if the merge has changed this node's own, so it gets the result too.
 void Fleet::finish_step(Time now, LinkId source) {
+  first_contact_.update(now);
   if (peer_.self.is_leaf()) gossip_.fetch_if_wanted(now);
   if (changes_.awaits_directory()) changes_.advance(now);
   for (std::set<PeerId> changed; !(changed = peer_.nodes.take_changed()).empty(); source = {}) {
@@ -120,6 +126,7 @@ void Fleet::apply_changes(Time now, const std::set<PeerId>& changed) {
 void Fleet::sweep(Time now) {
   if (peer_.leaving) return;
   gossip_.sweep(now);
+  first_contact_.sweep(now);
   outages_.sweep(now);
   if (peer_.self.is_leaf()) return survey_.expire(now);
   own_.sweep(now);

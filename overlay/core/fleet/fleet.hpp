@@ -26,7 +26,8 @@ class Fleet {
         opener_{opener},
         survey_{survey},
         cleaner_{peer, topics, replicas, manager, rosters, survey},
-        outages_{peer, absences} {}
+        first_contact_{peer, topics, manager},
+        outages_{peer, absences, first_contact_} {}
 
   void restore(Time now, const SavedFleet& saved);
   [[nodiscard]] SavedFleet saved() const;
@@ -38,6 +39,7 @@ class Fleet {
   void on_link_up(Time now, const LinkUp& up, const LinkInfo& link);
   // The link has left the link table.
   void on_link_down(Time now, const LinkInfo& link, CloseReason why);
+  void on_dial_failed(Time now, const DialWish& dial);
   void on(Time now, const LinkInfo& from, const wire::NodeDigest& message);
   void on(const LinkInfo& from, const wire::NodePull& message) { gossip_.on(from, message); }
   void on(Time now, const LinkInfo& from, const wire::NodePush& message);
@@ -77,6 +79,7 @@ class Fleet {
   StopGuard stop_guard_{peer_, topics_, replicas_.placer(), survey_};
   Rebalancer rebalancer_{peer_, topics_, replicas_.placer(), survey_};
   CopyCleaner cleaner_;
+  FirstContact first_contact_;
   OutageCheck outages_;
   std::uint64_t stored_revision_ = 0, own_revision_ = 0;
   std::uint64_t own_record_stored_at_ = 0;  // the first revision that has the own record

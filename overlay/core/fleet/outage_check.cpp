@@ -28,6 +28,11 @@ void OutageCheck::start(Time now) {
   started_at_ = in_touch_at_ = now;
   for (const auto& [id, node] : peer_.nodes.all())
     if (node.up() || id == peer_.self.id) stored_runs_.push_back({id, node.incarnation});
+  first_contact_.start(now, peer_.self.role != NodeRole::program && remembers_other_nodes());
+}
+
+bool OutageCheck::remembers_other_nodes() const {
+  return std::ranges::any_of(stored_runs_, [&](const Run& run) { return run.peer != peer_.self.id; });
 }
 
 bool OutageCheck::is_away(Time now) const {
@@ -71,12 +76,21 @@ void OutageCheck::sweep(Time now) {
     else if (now >= returned_at_ + outage_queried_after && !std::exchange(has_asked_, true))
       ask(now);
   } else {
-    in_touch_at_ = now;
-    neighbours_.clear();
-    for (const ActivePeer& neighbour : peer_.membership.active())
-      if (const LinkInfo* link = peer_.links.find(neighbour.link))
-        neighbours_.push_back({link->peer, link->incarnation});
+    note_in_touch(now);
   }
+}
+
+// A program can lose its only neighbour, and gain another, between two sweeps.
+void OutageCheck::on_neighbours_changed(Time now) {
+  if (peer_.self.role == NodeRole::program && !peer_.leaving) sweep(now);
+}
+
+void OutageCheck::note_in_touch(Time now) {
+  in_touch_at_ = now;
+  neighbours_.clear();
+  for (const ActivePeer& neighbour : peer_.membership.active())
+    if (const LinkInfo* link = peer_.links.find(neighbour.link))
+      neighbours_.push_back({link->peer, link->incarnation});
 }
 
 // A former neighbour can also account for its own restart.
@@ -105,13 +119,27 @@ void OutageCheck::on(Time now, const LinkInfo& from, const wire::OutageQuery& me
       traces_lost_at_ != never && whole_ms(now - traces_lost_at_) <= message.since_ms;
   const bool is_only_node = follows_last_run && peer_.nodes.present() == 1;
   const bool has_memory = uptime_ms >= message.since_ms || is_only_node || (follows_last_run && has_witness);
+  // The hosts of the seeds have shown that no node ran there, and no other node is known to have run.
+  const bool had_no_overlay = message.saw_no_silence && !remembers_other_nodes();
+  const bool is_unbroken = (has_memory || had_no_overlay) && !has_lost_traces;
+  if (is_unbroken && message.is_first_contact && !first_contact_.is_judged()) return;
   peer_.fx.send(from.id, Flow::control,
-                wire::OutageAnswer{.is_unbroken = has_memory && !has_lost_traces,
-                                   .running_ms = is_only_node ? uptime_ms : message.since_ms});
+                wire::OutageAnswer{.is_unbroken = is_unbroken,
+                                   .running_ms = is_only_node ? uptime_ms : message.since_ms,
+                                   .is_first_contact = message.is_first_contact});
+}
+
+void OutageCheck::judge_first_contact(Time now, bool is_unbroken) {
+  if (first_contact_.is_judged()) return;
+  first_contact_.on_answer();
+  if (is_unbroken) return;
+  if (traces_lost_at_ == never) traces_lost_at_ = first_contact_.time();
+  if (first_contact_.had_subscribers()) absences_.on_traces_lost(now, started_at_, AbsenceWatch::Traces::all);
 }
 
 void OutageCheck::on(Time now, const LinkInfo& from, const wire::OutageAnswer& message) {
   if ((from.flags & wire::flag_guest) != 0) return;
+  if (message.is_first_contact) return judge_first_contact(now, message.is_unbroken);
   const Time since = std::exchange(queried_outage_, never);
   if (since == never) {
     const std::chrono::milliseconds span{std::min(message.running_ms, whole_ms(now - started_at_))};
@@ -139,7 +167,7 @@ void OutageCheck::end_outage(Time now, Duration unobserved) {
     absences_.on_traces_lost(now, in_touch_at_, AbsenceWatch::Traces::of_implicit_topics);
   has_outage_ = has_asked_ = may_be_split_ = false;
   unreached_.clear();
-  in_touch_at_ = now;
+  note_in_touch(now);
   returned_at_ = never;
 }
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include "overlay/core/delivery/absence_watch.hpp"
+#include "overlay/core/fleet/first_contact.hpp"
 #include "overlay/wire/node_messages.hpp"
 
 #include <vector>
@@ -16,12 +17,14 @@ namespace boato {
 
 class OutageCheck {
  public:
-  OutageCheck(PeerContext& peer, AbsenceWatch& absences) : peer_{peer}, absences_{absences} {}
+  OutageCheck(PeerContext& peer, AbsenceWatch& absences, FirstContact& first_contact)
+      : peer_{peer}, absences_{absences}, first_contact_{first_contact} {}
 
   // Call it while the register still has the records from the data folder.
   void start(Time now);
   // Call it every second.
   void sweep(Time now);
+  void on_neighbours_changed(Time now);
   void on(Time now, const LinkInfo& from, const wire::OutageQuery& message);
   void on(Time now, const LinkInfo& from, const wire::OutageAnswer& message);
 
@@ -33,13 +36,17 @@ class OutageCheck {
   };
 
   [[nodiscard]] bool is_away(Time now) const;
+  void note_in_touch(Time now);
   void note_unreached_nodes(Time now);
   [[nodiscard]] bool still_runs(const Run& run) const;
+  [[nodiscard]] bool remembers_other_nodes() const;
   void ask(Time now);
+  void judge_first_contact(Time now, bool is_unbroken);
   void end_outage(Time now, Duration unobserved);
 
   PeerContext& peer_;
   AbsenceWatch& absences_;
+  FirstContact& first_contact_;
   std::vector<Run> stored_runs_;  // the nodes that were up when the previous run of this peer ended
   std::vector<Run> neighbours_;   // the last ones before an outage
   std::vector<Run> unreached_;    // some nodes to which this node had no link during the outage
