@@ -122,16 +122,17 @@ class LifeStorm : public Storm {
       // A new generation in memory numbers the cached events again.
       if (has_come && is_old(process, sent) && (is_on_disk || last->replicas.empty()))
         broken.push_back(sent.text + " is old in " + sent.topic);
-      if (!has_come && has_folders_ && sent.began > ready_since(process, sent.topic) &&
+      if (!has_come && sent.began > ready_since(process, sent.topic) &&
           !(is_on_disk ? is_late_start(process, sent) : has_gap_for(*process.heard, sent)))
         broken.push_back(sent.text + " is lost in " + sent.topic);
     }
     return broken;
   }
-  // Guarantees, without replicas: if the subscriber's clock "is ahead, the first new events may become a
-  // `late_start` gap".
+  // Guarantees, for "a subscriber that cannot reach a publisher" without replicas: if its clock "is ahead,
+  // the first new events may become a `late_start` gap". After the storm, only a leaf lacks a direct link.
   bool seems_old(const Process& process, const Sent& sent) {
-    return process.clock > sent.clock && record_at(0, sent.topic)->replicas.empty() &&
+    return (is_leaf(process.peer) || is_leaf(sent.peer)) && process.clock > sent.clock &&
+           record_at(0, sent.topic)->replicas.empty() &&
            std::ranges::any_of(process.heard->items, [&](const Seen& seen) {
              const auto* gap = std::get_if<Gap>(&seen.item);
              return gap && gap->cause == "late_start" && gap->topic == sent.topic && seen.at >= sent.began;
@@ -154,6 +155,7 @@ class LifeStorm : public Storm {
 INSTANTIATE_TEST_SUITE_P(Seeds, LifeStorm, testing::ValuesIn(storm_seeds(40)));
 INSTANTIATE_TEST_SUITE_P(Hurried, LifeStorm, testing::ValuesIn(storm_seeds(40, hurried_seeds)));
 INSTANTIATE_TEST_SUITE_P(Mixed, LifeStorm, testing::ValuesIn(storm_seeds(20, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Young, LifeStorm, testing::ValuesIn(storm_seeds(20, young_seeds)));
 // A declaration revives a removed topic (162, 230), which a publisher has already opened (100662).
 // A leaf's parent has joined a new topic late (149), or has streams that a replica lacks (1806).
 // A leaf alone knows of a removal (1308), or has followed two lives of a name (2012).
@@ -166,8 +168,7 @@ INSTANTIATE_TEST_SUITE_P(Saved, LifeStorm,
                                          100662, 200586));
 
 TEST_P(LifeStorm, KeepsTheOrderAndLeavesWorkingTopics) {
-  start_all();
-  pass(seconds{3});
+  begin();
 
   for (int step = 0; step < 50; ++step) {
     if (rng_.chance(0.3)) change_topic();

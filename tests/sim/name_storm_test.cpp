@@ -13,8 +13,7 @@ class NameStorm : public Storm {
     const Heard& heard = *process.heard;
     const auto copies = std::ranges::count(heard.events, sent.text);
     EXPECT_LE(copies, is_old(process, sent) ? 0 : 1);
-    // A node without a data folder that restarts alone cannot tell that it belongs to an overlay.
-    if (!has_folders_ || sent.confirmed == never || sent.began <= process.ready_at) return;
+    if (sent.confirmed == never || sent.began <= process.ready_at) return;
     const auto covers = [&](const auto& gap) {
       return pattern_takes(gap.first, sent.topic) && gap.second >= sent.began;
     };
@@ -24,6 +23,7 @@ class NameStorm : public Storm {
 INSTANTIATE_TEST_SUITE_P(Seeds, NameStorm, testing::ValuesIn(storm_seeds(120)));
 INSTANTIATE_TEST_SUITE_P(Hurried, NameStorm, testing::ValuesIn(storm_seeds(40, hurried_seeds)));
 INSTANTIATE_TEST_SUITE_P(Mixed, NameStorm, testing::ValuesIn(storm_seeds(20, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Young, NameStorm, testing::ValuesIn(storm_seeds(20, young_seeds)));
 // A leaf's parent forgets the topic (345, 817), or loses touch with the publisher (511, 1431). The
 // publisher's links are reset (1991), it is unknown to the subscriber (1954, 2086), or a silent member
 // returns (1463).
@@ -33,8 +33,7 @@ INSTANTIATE_TEST_SUITE_P(Saved, NameStorm,
                          testing::Values(345, 395, 511, 731, 817, 979, 1431, 1463, 1954, 1991, 2086, 100710));
 
 TEST_P(NameStorm, GivesEachEventOnceOrAGap) {
-  start_all();
-  pass(seconds{3});
+  begin();
 
   for (int step = 0; step < 50; ++step) take_random_step();
   cut_off({});

@@ -72,13 +72,13 @@ class OutboxStorm : public Storm {
 INSTANTIATE_TEST_SUITE_P(Seeds, OutboxStorm, testing::ValuesIn(storm_seeds(15)));
 INSTANTIATE_TEST_SUITE_P(Hurried, OutboxStorm, testing::ValuesIn(storm_seeds(15, hurried_seeds)));
 INSTANTIATE_TEST_SUITE_P(Mixed, OutboxStorm, testing::ValuesIn(storm_seeds(15, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Young, OutboxStorm, testing::ValuesIn(storm_seeds(15, young_seeds)));
 // A stream begins in an implicit topic, and its leaf ends before the replicas have confirmed it (54, 583).
 // A leaf crashes when its events are stored, but have no numbers yet (100588).
 INSTANTIATE_TEST_SUITE_P(Saved, OutboxStorm, testing::Values(54, 583, 100588));
 
 TEST_P(OutboxStorm, DrainsIntoAnOrderedHistory) {
-  start_all();
-  pass(milliseconds{100U << rng_.below(6)});
+  begin(/*is_hasty=*/true);
 
   for (int step = 0; step < 40; ++step) {
     if (rng_.chance(0.25)) declare_any();

@@ -17,6 +17,8 @@ inline constexpr int hurried_seeds = 100'000;
 // Above this one, only some nodes have a data folder, the program is a guest that comes and goes, and clocks
 // may be wrong. Half of these seeds are hurried.
 inline constexpr int mixed_seeds = 200'000;
+// Above this one, all seeds are hurried, and the faults begin while only the first node runs.
+inline constexpr int young_seeds = 300'000;
 
 // The first `count` seeds above `after`. For a campaign, BOATO_STORM_SEEDS gives another count.
 std::vector<int> storm_seeds(int count, int after = 0);
@@ -57,6 +59,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
       if (is_guest(peer)) site.lifecycle().machine(peer).make_guest();
       if (is_leaf(peer)) site.lifecycle().make_leaf(peer);
       if (is_leaf(peer) && has_outboxes) site.disks().add_outbox(peer);
+      if (is_young_) site.lifecycle().seeds().fix(peer, young_seeds_of(peer));
     }
   }
 
@@ -68,6 +71,11 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   void note(std::uint32_t peer, const std::string& text) { story_.push_back({site.now(), peer, text}); }
   void print_story();
 
+  static std::vector<Address> young_seeds_of(std::uint32_t peer) {
+    if (peer == 0) return {};
+    if (peer % 2 == 1) return {address_of(0)};
+    return {address_of(0), address_of(peer % node_count == 2 ? 1 : 2)};
+  }
   static bool is_leaf(std::uint32_t peer) { return peer > node_count; }
   [[nodiscard]] bool is_guest(std::uint32_t peer) const { return is_mixed_ && peer == node_count; }
   std::uint32_t draw_peer() { return static_cast<std::uint32_t>(rng_.below(peers_.size())); }
@@ -216,6 +224,11 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   void start_all() {
     for (std::uint32_t peer = 0; peer < peer_count; ++peer) start(peer);
   }
+  void begin(bool is_hasty = false) {
+    if (is_young_) return start(0);
+    start_all();
+    pass(is_hasty ? milliseconds{100U << rng_.below(6)} : seconds{3});
+  }
   void pass_seconds(int count) {
     for (int second = 0; second < count; ++second) pass(seconds{1});
   }
@@ -223,7 +236,8 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   Rng rng_{static_cast<std::uint64_t>(GetParam())};
   const bool has_folders_;
   const bool is_mixed_ = GetParam() > mixed_seeds;
-  const bool is_hurried_ = is_mixed_ ? GetParam() % 8 < 4 : GetParam() > hurried_seeds;
+  const bool is_young_ = GetParam() > young_seeds;
+  const bool is_hurried_ = is_mixed_ ? is_young_ || GetParam() % 8 < 4 : GetParam() > hurried_seeds;
   std::array<bool, node_count> has_folder_{};
   std::vector<Process> peers_{peer_count};
   std::vector<Process> ended_;  // those with a subscription

@@ -28,13 +28,6 @@ class WorkStorm : public Storm {
     Time since{};
   };
 
-  template <class T>
-  void run(std::uint32_t peer, const std::string& what, ApiCall<T> call) {
-    note(peer, "begins to " + what);
-    start_call<T>(site.peer(peer), std::move(call), [this, peer, what](const Result<T>& result) {
-      if (!result) note(peer, "has failed to " + what + ": " + result.error().detail);
-    });
-  }
   // Only a node creates. A name that exists must never be denied.
   template <class T>
   void note_opening(const std::string& name, Time began, const Result<T>& opened) {
@@ -79,7 +72,7 @@ class WorkStorm : public Storm {
   void begin_put(std::uint32_t peer, const std::string& queue) {
     const std::size_t index = messages_.size();
     messages_.push_back({queue, site.now(), peers_[peer].clock});
-    run(peer, "put m" + std::to_string(index) + " into " + queue, put(peer, index));
+    attempt(peer, "the put of m" + std::to_string(index) + " into " + queue, put(peer, index));
   }
   Message& on_delivery(std::uint32_t peer, const Event& event) {
     Message& message = messages_.at(std::stoul(std::string{event.text()}));
@@ -115,6 +108,9 @@ class WorkStorm : public Storm {
   ApiCall<void> join_group(std::uint32_t peer) {
     const auto handler = [this, peer](const Item& item) {
       if (const auto* event = std::get_if<Event>(&item)) on_delivery(peer, *event);
+      const auto* gap = std::get_if<Gap>(&item);
+      if (gap) note(peer, "gets a gap in the group: " + gap->cause);
+      if (gap) group_gap_at_ = site.now();
       const auto* status = std::get_if<Status>(&item);
       if (status && status->kind == Status::Kind::ready) group_ready_ = std::min(group_ready_, site.now());
     };
@@ -155,9 +151,9 @@ class WorkStorm : public Storm {
     const std::uint64_t action = rng_.below(5);
     if (!is_running(peer)) return;
     if (action < 2) return begin_put(peer, queue);
-    if (action == 4 && has_folders_) return run(peer, "use the key", use_key(peer));
-    if (queue != grouped) return run(peer, "take from " + queue, take(peer, queue, 3));
-    if (members_.erase(peer) == 0) run(peer, "join the group", join_group(peer));
+    if (action == 4 && has_folders_) return attempt(peer, "a use of the key", use_key(peer));
+    if (queue != grouped) return attempt(peer, "a take from " + queue, take(peer, queue, 3));
+    if (members_.erase(peer) == 0) attempt(peer, "a join of the group", join_group(peer));
   }
   [[nodiscard]] bool is_owed(const Message& message) const {
     return message.has_receipt &&
@@ -168,7 +164,7 @@ class WorkStorm : public Storm {
   // Guarantees, without replicas: if the subscriber's clock "is ahead, the first new events may become a
   // `late_start` gap".
   [[nodiscard]] bool may_seem_old(const Message& message) const {
-    return message.queue == grouped && !has_folders_ &&
+    return message.queue == grouped && !has_folders_ && group_gap_at_ >= message.began &&
            std::ranges::any_of(peers_, [&](const Process& each) { return each.clock > message.clock; });
   }
 
@@ -177,7 +173,7 @@ class WorkStorm : public Storm {
   std::map<std::string, Time> created_, acknowledged_at_;
   std::map<std::tuple<Incarnation, std::uint32_t, std::string>, Wait> waits_;
   std::map<std::uint32_t, Subscription> members_;
-  Time group_ready_ = never;
+  Time group_ready_ = never, group_gap_at_ = Time::min();
   bool is_group_on_disk_ = true;
   std::uint64_t revision_ = 0;  // the newest one in any answer
   std::map<std::uint64_t, std::uint64_t> successors_;
@@ -185,6 +181,7 @@ class WorkStorm : public Storm {
 INSTANTIATE_TEST_SUITE_P(Seeds, WorkStorm, testing::ValuesIn(storm_seeds(8)));
 INSTANTIATE_TEST_SUITE_P(Hurried, WorkStorm, testing::ValuesIn(storm_seeds(8, hurried_seeds)));
 INSTANTIATE_TEST_SUITE_P(Mixed, WorkStorm, testing::ValuesIn(storm_seeds(8, mixed_seeds)));
+INSTANTIATE_TEST_SUITE_P(Young, WorkStorm, testing::ValuesIn(storm_seeds(8, young_seeds)));
 // A queue in memory loses its majority during a change of its voters, and the new voter restarts (200087,
 // 200255). Its former voters lose their majority just after the change (200408).
 // A lookup finds the answer to an earlier one (127, 209, 100025). It runs just after a partition has begun
@@ -195,8 +192,7 @@ INSTANTIATE_TEST_SUITE_P(Saved, WorkStorm,
                                          200408));
 
 TEST_P(WorkStorm, KeepsWhatIsOnDiskAndWorksAfterwards) {
-  start_all();
-  pass(milliseconds{100U << rng_.below(6)});
+  begin(/*is_hasty=*/true);
 
   for (int step = 0; step < 50; ++step) {
     work();
@@ -208,7 +204,7 @@ TEST_P(WorkStorm, KeepsWhatIsOnDiskAndWorksAfterwards) {
   members_.clear();
   patience_ = seconds{15};
   pass_seconds(60);
-  run(node_count - 1, "join the group", join_group(node_count - 1));
+  attempt(node_count - 1, "a join of the group", join_group(node_count - 1));
   pass_seconds(10);
   const std::size_t first_late = messages_.size();
   for (std::uint32_t peer = 0; peer < peer_count; ++peer) {
