@@ -28,7 +28,7 @@ UNNAMED_STREAM = ("a" * 52, 0)  # a gap may name no publisher
 
 
 def is_drain_disturbed(record, run):
-    """A hand-over needs the other nodes. If it does not finish, the stopping node exits with 6."""
+    """Guarantees: a hand-over may not finish "if another node ends, hangs or is cut off meanwhile"."""
     absences = [span for other in record.nodes if other is not run
                 for span in [(other.ended, other.ended), *other.pauses]]
     return any(began < run.ended + DRAIN_SECONDS and until >= run.ended for began, until in absences + record.cuts)
@@ -42,9 +42,10 @@ def may_be_in_memory(record, topic):
                for change in record.changes + record.queue_changes)
 
 
-def lacks_quorum_in_memory(record, topic, at):
-    """A topic in memory has no quorum for a hand-over while one replica is down and another has restarted."""
-    ended = [run for run in record.nodes if run.ended < at and run.peer in record.replicas.get(topic, ())]
+def lacks_quorum_in_memory(record, topic, at, leaving):
+    """Guarantees: a hand-over fails "if a topic in memory has lost its majority, and waits for a replica"."""
+    ended = [run for run in record.nodes
+             if run is not leaving and run.ended < at and run.peer in record.replicas.get(topic, ())]
     lost = {run.peer for run in ended if run.back > at}
     restarted = {run.peer for run in ended} - lost
     return bool(lost and restarted) and may_be_in_memory(record, topic)
@@ -53,7 +54,8 @@ def lacks_quorum_in_memory(record, topic, at):
 def is_hand_over_excused(record, run):
     if is_drain_disturbed(record, run):
         return True
-    return bool(run.unfinished) and all(lacks_quorum_in_memory(record, topic, run.ended) for topic in run.unfinished)
+    began = max(run.ended, run.terminated)
+    return bool(run.unfinished) and all(lacks_quorum_in_memory(record, topic, began, run) for topic in run.unfinished)
 
 
 def check(record):

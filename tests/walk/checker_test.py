@@ -416,6 +416,17 @@ class Checking(unittest.TestCase):
         self.b.back = 101
         self.expect()
 
+    def test_a_hand_over_after_a_failed_leave_begins_with_its_signal(self):
+        self.create(TOTAL)
+        self.record.replicas["t"] = set(PEERS)
+        self.a.code, self.a.signalled, self.a.ended, self.a.unfinished = 6, True, 100, ("t",)
+        self.kill(self.b, back=False)
+        self.kill(self.c)
+        self.c.back = 101
+        self.expect("node")
+        self.a.terminated = 103
+        self.expect()
+
     def test_one_replica_that_restarts_and_is_then_lost_leaves_a_quorum(self):
         self.create(TOTAL)
         self.record.replicas["t"] = set(PEERS)

@@ -30,7 +30,7 @@ class Child:
     """A boato process. `items` holds its JSON lines, each with a time at or after its printing."""
 
     def __init__(self, cluster, label, args, node="", clock=0, stdin=subprocess.DEVNULL, enter=()):
-        self.cluster, self.items, self.finished = cluster, [], False
+        self.cluster, self.items, self.finished, self.is_abandoned = cluster, [], False, False
         with cluster.spawning:
             if cluster.closed:
                 raise SystemExit
@@ -99,6 +99,8 @@ class Member:
         run = Run(f"{machine.name}{len(self.runs) + 1}", clock=clock, folder=machine.folder,
                   blank=bool(self.runs) and not machine.folder and not machine.join)
         self.member, self.met = True, False
+        if run.blank:
+            cluster.end_guest_puts()
         change = self.declaration(run)
         child = self.child = Child(cluster, run.name, args, node=run.name, clock=clock, enter=self.enter)
         self.runs.append(run)
@@ -184,6 +186,7 @@ class Member:
             code = command.wait(self.cluster.patience)
             self.cluster.log(f"leave {run.name} from {run.ended:.3f}: exit {code} {command.last_error()}")
             if code not in (0, 8):
+                run.terminated = self.cluster.now()
                 self.child.process.send_signal(signal.SIGTERM)
             if self.child.wait(self.cluster.patience) is None:
                 self.cluster.record.troubles.append(f"{run.name} did not stop")
@@ -268,6 +271,7 @@ class Cluster:
         self.plan, self.patience, self.lab, self.record = plan, patience, Lab(), Record()
         self.site = site(self.lab, [*plan.machines, *plan.leaves])
         self.lines, self.gone, self.closed = [], set(), False
+        self.guest_puts = []  # the commands that may create a map
         self.spawning = threading.Semaphore(SPAWNS_AT_ONCE)
         self.healing, self.origin = threading.Event(), time.monotonic()
         self.nodes = {name: Member(self, machine) for name, machine in plan.machines.items()}
@@ -295,6 +299,13 @@ class Cluster:
         """
         first = self.nodes["a"]
         return bool(first.runs) and first.run.blank and (not first.met or first.runs[-2].ended > since)
+
+    def end_guest_puts(self):
+        """A guest dials until its time is up, so it could create its map at a first node that is adrift."""
+        while self.guest_puts:
+            child = self.guest_puts.pop()
+            child.is_abandoned = True
+            child.started.kill()
 
     def undisturbed(self, since):
         """True if no node has stopped, paused or been cut off since that time."""

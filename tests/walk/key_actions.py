@@ -2,12 +2,14 @@
 """What the walk does with the keys of compacted topics. key_checker.py judges the record."""
 import contextlib
 import json
+import signal
 
 from key_checker import describe, is_answered, revision_in
 from plan import KEYS
 from record import NEVER, Change, Contract, KeyCall
 
 WITHIN = "3s"
+UNKNOWN = 6  # the exit code of a write that may take effect
 MAP_CONTRACT = Contract(order="total", durability="disk")
 
 
@@ -50,7 +52,11 @@ class KeyActions:
         child, run = self.walk.command(entry, node, guest, args)
         call = KeyCall(topic, key, verb, run.name, began, value=value, expect=expect)
         self.record.key_calls.append(call)
+        if guest and verb == "put":
+            self.cluster.guest_puts.append(child)
         call.code = child.wait(self.walk.patience)
+        if child.is_abandoned and call.code == -signal.SIGKILL:
+            call.code = UNKNOWN
         call.ended, call.line = self.now(), child.items[0][1] if child.items else error_of(child)
         knew_map = view.replicas and not (guest and entry.ended < NEVER)  # a guest may have joined a later start
         call.adrift = (adrift or self.cluster.is_adrift(began)) and not knew_map

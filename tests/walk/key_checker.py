@@ -64,7 +64,7 @@ def is_open(call):
 class Map:
     def __init__(self, record, name):
         self.created = record.created(name)
-        # A first node that has lost its memory cannot tell that it belongs to an overlay.
+        # Guarantees: a first node that has lost its memory "also answers `no_such` for the overlay's topics".
         calls = [call for call in record.key_calls if call.topic == name]
         self.calls = [call for call in calls if not (call.adrift and lacks_map(call))]
         for call in calls:

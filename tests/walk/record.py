@@ -40,6 +40,7 @@ class Run:
     code: int = None
     signalled: bool = False
     unfinished: tuple = ()  # the topics that it could not hand over
+    terminated: float = 0  # when TERM has followed a `leave` that failed
     pauses: list = field(default_factory=list)  # (from, until)
     clock: int = 0
     folder: bool = False  # it has a data folder
