@@ -208,14 +208,16 @@ TEST(AmqpVersion1, ABodyOfSeveralSectionsStaysWholeAndACutOneIsRefused) {
     EXPECT_FALSE(v1::read_message(body.substr(0, size))) << size;
 }
 
+Member member(const PeerId& id) { return {id, true, "true"}; }
+
 TEST(AmqpGateways, AWriterRunsBeforeTheRosterListsIt) {
   const PeerId old{{1}}, added{{2}}, stranger{{3}};
   RunningGateways gateways;
-  gateways.on_roster({{old}});
+  gateways.on_roster({member(old)});
   for (const PeerId& writer : {added, stranger}) gateways.on_write(writer);
   EXPECT_THAT(gateways.all(), ElementsAre(old, added, stranger));
 
-  gateways.on_roster({{old}, {added}});
+  gateways.on_roster({member(old), member(added)});
   for (int second = 0; second < 6; ++second) gateways.on_second();
 
   EXPECT_THAT(gateways.all(), ElementsAre(old, added));
@@ -224,7 +226,7 @@ TEST(AmqpGateways, AWriterRunsBeforeTheRosterListsIt) {
 TEST(AmqpGateways, ALateWriteDoesNotBringBackAGatewayThatHasLeft) {
   const PeerId gateway{{1}};
   RunningGateways gateways;
-  gateways.on_roster({{gateway}});
+  gateways.on_roster({member(gateway)});
   gateways.on_roster({});
 
   gateways.on_write(gateway);
