@@ -65,7 +65,7 @@ class CoreParts {
   IdentityWatch identities{peer};
   AddressChecks checks{peer};
   AntiEntropy anti_entropy{peer, topics};
-  NameLookup names{peer};
+  NameLookup names{peer, fleet.votes()};
   LeaseKeeper leases{peer, topics, manager};
   IdleStreams idle_streams{peer, topics, rosters, manager};
   Uplink uplink{peer, topics, rosters, manager, absences};

@@ -255,6 +255,14 @@ struct NameAnswer {
   static constexpr auto fields = Fields<&NameAnswer::token, &NameAnswer::records>{};
 };
 
+// It precedes the answer to a NAME_QUERY or LEAF_WATCH. A creation of the name has been accepted by a voter,
+// and may have been decided elsewhere. Receiver: do not call the name absent. Older releases skip it.
+struct NameUndecided {
+  static constexpr Kind kind = Kind::name_undecided;
+  std::string_view name;
+  static constexpr auto fields = Fields<&NameUndecided::name>{};
+};
+
 // Claims and lists of base/ranges.hpp over the sorted map topic tag -> version. Receiver: answer with what
 // differs, empty if nothing does; fetch and push the differences. An empty frame gets no answer.
 struct DirectoryRanges {

@@ -127,6 +127,7 @@ enum class Kind : std::uint8_t {
   vote_reply = 164,
   outage_query = 165,
   outage_answer = 166,
+  name_undecided = 167,
   // multicast: summaries of many filters
   summary_ask = 168,
   summary_part = 169,

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What a peer answers about a name that it does not know, while it may be out of touch.
+#include <boato/compaction.hpp>
+
 #include "node/engine/api/key_value.hpp"
 #include "node/engine/api/queue_opening.hpp"
 #include "node/engine/api/request.hpp"
@@ -323,6 +325,48 @@ TEST_F(TrueAnswers, TheLastNodeDeniesNoTopicOfNodesThatHaveStartedBeyondAPartiti
   for (const std::uint32_t peer : {leaf, 0U}) EXPECT_EQ(error_at(peer, "t"), Errc::no_quorum);
   reconnect();
   for (const std::uint32_t peer : {leaf, 0U}) EXPECT_EQ(error_at(peer, "u"), Errc::no_such);
+}
+
+// The proposer is cut off at some moment of its creation, and may be the only one to know the decision.
+TEST_F(TrueAnswers, AVoterDeniesNoTopicThatItMayHaveDecided) {
+  const std::uint32_t leaf = site.add_device(true), proposer = (site.parent_of(leaf) + 1) % 3;
+  const std::uint32_t program = site.add_device(false);
+  int decided = 0;
+  for (int delay = 0; delay < 300; delay += 10) {
+    const std::string name = "t" + std::to_string(delay);
+    start_call<Topic>(site.peer(proposer), open_name_call(site.peer(proposer), name, on_disk, seconds{1}),
+                      [](const auto&) {});
+    site.pass(milliseconds{delay});
+    site.cut_off({proposer});
+    site.pass(seconds{20});
+    if (site.peer(proposer).engine->core().directory().find(name)) {
+      ++decided;
+      for (const std::uint32_t peer : {(proposer + 1) % 3, leaf, program}) {
+        const auto found = site.await(peer, find_name_call(site.peer(peer), name, within));
+        EXPECT_TRUE(found || found.error().code == Errc::no_quorum) << name << " at " << peer;
+      }
+    }
+    EXPECT_TRUE(open(leaf, name, on_disk)) << name;
+    reconnect();
+  }
+  EXPECT_GT(decided, 0);
+}
+
+TEST_F(TrueAnswers, AWriterFinishesTheCreationOfAMapWhoseProposerIsCutOff) {
+  for (int delay = 0; delay < 300; delay += 10) {
+    const std::string name = "map" + std::to_string(delay);
+    const Contract contract = compacted({.durability = Durability::disk, .note = "settings"});
+    start_call<Topic>(site.peer(0), open_name_call(site.peer(0), name, contract, seconds{1}),
+                      [](const auto&) {});
+    site.pass(milliseconds{delay});
+    site.cut_off({0});
+    site.pass(seconds{20});
+
+    const auto map = site.await(1, open_keys_call(site.peer(1), name, true, within));
+
+    EXPECT_TRUE(map) << name << ": " << map.error().detail;
+    reconnect();
+  }
 }
 
 }  // namespace

@@ -180,8 +180,16 @@ ApiCall<Receipt> publish_key(PeerCommon& peer, const Topic& topic, Bytes value, 
 ApiCall<Topic> open_keys_call(PeerCommon& peer, std::string name, bool create, Duration within) {
   auto found = co_await find_name_call(peer, name, within);
   const bool is_missing = found ? found->contract() == Contract{} : found.error().code == Errc::no_such;
-  const std::optional<Contract> contract = compacted({.durability = Durability::disk});
-  if (is_missing && create) found = co_await open_name_call(peer, name, contract, within);
+  // A peer that is in touch gets this error for an unfinished creation. Only another creation finishes it.
+  const bool is_undecided = !found && found.error().code == Errc::no_quorum &&
+                            !peer.engine->core().is_out_of_touch(peer.engine->now());
+  if ((is_missing || is_undecided) && create) {
+    const std::optional<Contract> contract = compacted({.durability = Durability::disk});
+    found = co_await open_name_call(peer, name, contract, within);
+    if (!found && found.error().code == Errc::conflict)
+      if (auto other = co_await find_name_call(peer, name, within); other && is_compacted(other->contract()))
+        found = std::move(other);
+  }
   if (!found) co_return found;
   const auto layout = co_await look_up_partitions(peer, name, Duration{0});
   if (layout->count > 0)

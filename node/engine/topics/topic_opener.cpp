@@ -134,7 +134,7 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     if (lookup == LookupState::pending && now < pending.deadline) return false;
     const bool would_deny =
         request.find_only || request.existing || (!request.contract && is_missing_group(pending));
-    if (lookup == LookupState::pending || (lookup == LookupState::out_of_touch && would_deny)) {
+    if (lookup == LookupState::pending || (lookup != LookupState::answered && would_deny)) {
       request.answer.give(unknown_name_error(pending.name, lookup));
       return true;
     }
@@ -252,9 +252,12 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
   }
   if (is_missing_group(pending)) {
     if (awaits_group(now, pending)) return false;
-    const bool is_absent = !core_.is_out_of_touch(now) || !core_.directory().lives(pending.name).empty();
+    const bool is_cut_off = core_.is_out_of_touch(now);
+    const bool is_absent = (!is_cut_off && pending.lookup != LookupState::undecided) ||
+                           !core_.directory().lives(pending.name).empty();
     reject_feed(feed, is_absent ? no_group_error(pending.name)
-                                : unknown_name_error(pending.name, LookupState::out_of_touch));
+                                : unknown_name_error(
+                                      pending.name, is_cut_off ? LookupState::out_of_touch : pending.lookup));
     return true;
   }
   if (feed.optimistic() && !(carrier && carrier->contract.order == Order::total)) {

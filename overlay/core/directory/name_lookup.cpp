@@ -57,8 +57,9 @@ LookupState NameLookup::poll_parent(Time now, std::string_view name, Time since)
   at->second.until = now;
   const Time asked_since = peer_.domains.carrier(name) ? Time{} : std::max(since, at->second.began);
   if (peer_.watches.want_since(now, name, asked_since)) {
+    const LookupState state = at->second.has_open_vote ? LookupState::undecided : LookupState::answered;
     lookups_.erase(at);
-    return peer_.reach.is_out_of_touch(now) ? LookupState::out_of_touch : LookupState::answered;
+    return peer_.reach.is_out_of_touch(now) ? LookupState::out_of_touch : state;
   }
   if (peer_.is_offline(now)) return LookupState::out_of_touch;
   return peer_.membership.has_seeds() || peer_.links.parent() ? LookupState::pending : LookupState::answered;
@@ -87,6 +88,20 @@ bool NameLookup::awaits_answers(Time now, const Lookup& lookup) const {
     return node != peer_.self.id && std::ranges::count(lookup.answered, node) == 0;
   };
   return peer_.reach.may_decide_elsewhere(is_silent) && !peer_.reach.may_decide_elsewhere();
+}
+
+// A voter does not know whether the others have accepted too. If all storage nodes have answered without the
+// record, the creation has failed or is still running. A guest has its node's word for that.
+bool NameLookup::is_undecided(std::string_view name, const Lookup& lookup) const {
+  if ((peer_.self.flags & wire::flag_guest) != 0) return lookup.has_open_vote;
+  const auto is_unheard = [&](const auto& entry) {
+    const auto& [id, node] = entry;
+    const bool was_asked = peer_.nodes.storage_nodes() <= nodes_asked;
+    return node.is_storage_node() && id != peer_.self.id &&
+           (was_asked ? std::ranges::count(lookup.answered, id) == 0 : !node.up());
+  };
+  return (lookup.has_open_vote || votes_.accepted(name)) &&
+         std::ranges::any_of(peer_.nodes.all(), is_unheard);
 }
 
 NameLookup::Outcome NameLookup::advance(Time now, std::string_view name) {
@@ -123,17 +138,19 @@ NameLookup::Outcome NameLookup::advance(Time now, std::string_view name) {
     if (has_asked || (is_guest && (!lookup.answered.empty() || has_lost_all_nodes(peer_)))) return {};
   }
   const bool is_complete = lookup.missing.empty() && !peer_.reach.is_out_of_touch(now);
-  const Time began = lookup.began;
+  const bool is_open = !peer_.domains.carrier(name) && is_undecided(name, lookup);
+  const Outcome outcome{is_open ? LookupState::undecided : LookupState::answered, lookup.began};
   lookups_.erase(at);
-  return is_complete ? Outcome{LookupState::answered, began} : Outcome{LookupState::out_of_touch, now};
+  return is_complete ? outcome : Outcome{LookupState::out_of_touch, now};
 }
 
 NameLookup::Outcome NameLookup::poll_neighbours(Time now, std::string_view name, Time since) {
-  if (const auto at = lookups_.find(name); at != lookups_.end() && at->second.answered_before >= since)
-    return {LookupState::answered, *at->second.answered_before};
+  if (const auto at = lookups_.find(name);
+      at != lookups_.end() && at->second.earlier && at->second.earlier->holds_since >= since)
+    return *at->second.earlier;
   const Outcome outcome = advance(now, name);
   if (outcome.state == LookupState::pending || outcome.holds_since >= since) return outcome;
-  lookups_.emplace(name, start(now, name)).first->second.answered_before = outcome.holds_since;
+  lookups_.emplace(name, start(now, name)).first->second.earlier = outcome;
   return advance(now, name);
 }
 
@@ -149,8 +166,10 @@ std::vector<NameLookup::Question> NameLookup::take_answerable(Time now, std::str
   while (waiting != questions.end()) {
     const Outcome outcome = poll_neighbours(now, name, waiting->arrived);
     if (outcome.state == LookupState::pending) break;
-    waiting = std::find_if(std::next(waiting), questions.end(),
-                           [&](const Question& each) { return each.arrived > outcome.holds_since; });
+    do {
+      if (outcome.state == LookupState::undecided && peer_.links.find(waiting->link))
+        peer_.fx.send(waiting->link, Flow::control, wire::NameUndecided{name});
+    } while (++waiting != questions.end() && waiting->arrived <= outcome.holds_since);
   }
   std::vector<Question> answerable{questions.begin(), waiting};
   questions.erase(questions.begin(), waiting);
@@ -160,8 +179,11 @@ std::vector<NameLookup::Question> NameLookup::take_answerable(Time now, std::str
 void NameLookup::on(Time now, const LinkInfo& from, const wire::NameQuery& message) {
   constexpr std::size_t questions_max = 4096;
   const std::string name{message.name};
-  if ((from.flags & wire::flag_guest) == 0 || peer_.domains.carrier(name))
+  if (peer_.domains.carrier(name)) return answer(from.id, message.token, name);
+  if ((from.flags & wire::flag_guest) == 0) {
+    if (votes_.accepted(name)) peer_.fx.send(from.id, Flow::control, wire::NameUndecided{name});
     return answer(from.id, message.token, name);
+  }
   if (questions_.size() >= questions_max || questions_[name].size() >= questions_max)
     return peer_.fx.close(from.id, CloseReason::full);
   questions_[name].push_back({from.id, now, message.token});
@@ -205,6 +227,10 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
     names.topics.push_back(record);
   }
   peer_.directory.on(now, from, names, peer_.active_links(), peer_.fx);
+}
+
+void NameLookup::on(Time, const LinkInfo&, const wire::NameUndecided& message) {
+  if (const auto at = lookups_.find(message.name); at != lookups_.end()) at->second.has_open_vote = true;
 }
 
 void NameLookup::on_push(TopicTag tag, Bytes statements) {

@@ -6,6 +6,7 @@
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/directory/lookup_state.hpp"
 #include "overlay/core/directory/stopped_nodes.hpp"
+#include "overlay/fleet/vote_book.hpp"
 
 #include <functional>
 #include <map>
@@ -17,7 +18,7 @@ namespace boato {
 
 class NameLookup {
  public:
-  explicit NameLookup(PeerContext& peer) : peer_{peer} {}
+  NameLookup(PeerContext& peer, const VoteBook& votes) : peer_{peer}, votes_{votes} {}
 
   // Starts a lookup unless one is running, and forgets it once it has ended. It ends when every neighbour has
   // answered and the named records have arrived. After CoreConfig::name_lookup_within, a majority is enough.
@@ -39,6 +40,7 @@ class NameLookup {
   // Answers the guests whose questions have waited for a lookup.
   void finish_step(Time now);
   void on(Time now, const LinkInfo& from, const wire::NameAnswer& message);
+  void on(Time now, const LinkInfo& from, const wire::NameUndecided& message);
   // A push with a genesis counts as the record's arrival, whether or not the directory has accepted it.
   void on_push(TopicTag tag, Bytes statements);
   // Forgets the lookups that nobody polls any more.
@@ -46,6 +48,10 @@ class NameLookup {
   [[nodiscard]] StoppedNodes& stopped_nodes() { return stopped_nodes_; }
 
  private:
+  struct Outcome {
+    LookupState state = LookupState::pending;
+    Time holds_since{};  // The answer is valid for the callers that had begun by then.
+  };
   struct Lookup {
     Time began{}, until{};
     std::uint32_t token = 0;
@@ -56,12 +62,9 @@ class NameLookup {
     std::size_t blind_answers = 0;     // of those, the ones from guests and from peers that are out of touch
     bool is_blind = false;             // This peer is out of touch.
     bool has_admitted_answer = false;  // An admitted storage node has answered.
-    // The start of a lookup that has ended, but was too old for one of its callers. The others may use it.
-    std::optional<Time> answered_before{};
-  };
-  struct Outcome {
-    LookupState state = LookupState::pending;
-    Time holds_since{};  // The answer is valid for the callers that had begun by then.
+    bool has_open_vote = false;        // A peer has sent NAME_UNDECIDED.
+    // A lookup that has ended, but was too old for one of its callers. The others may use it.
+    std::optional<Outcome> earlier{};
   };
 
   [[nodiscard]] Lookup start(Time now, std::string_view name);
@@ -71,8 +74,10 @@ class NameLookup {
   [[nodiscard]] Outcome poll_neighbours(Time now, std::string_view name, Time since);
   [[nodiscard]] Outcome advance(Time now, std::string_view name);
   [[nodiscard]] bool awaits_answers(Time now, const Lookup& lookup) const;
+  [[nodiscard]] bool is_undecided(std::string_view name, const Lookup& lookup) const;
 
   PeerContext& peer_;
+  const VoteBook& votes_;
   StoppedNodes stopped_nodes_{peer_};
   std::map<std::string, Lookup, std::less<>> lookups_;
   std::map<std::string, std::vector<Question>> questions_;

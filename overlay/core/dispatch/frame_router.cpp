@@ -502,6 +502,7 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::topic_fetch: return to_directory<wire::TopicFetch>(f);
     case Kind::directory_ranges: return to_directory<wire::DirectoryRanges>(f);
     case Kind::name_query: return to<wire::NameQuery>(names_, f);
+    case Kind::name_undecided: return to<wire::NameUndecided>(names_, f);
     case Kind::name_answer: return to<wire::NameAnswer>(names_, f);
 
     case Kind::introduction: return to<wire::Introduction>(introductions_, f);

@@ -58,6 +58,7 @@ class Fleet {
   [[nodiscard]] RegisterChanges& changes() { return changes_; }
   [[nodiscard]] NameDecider& decider() { return decider_; }
   [[nodiscard]] const NameDecider& decider() const { return decider_; }
+  [[nodiscard]] const VoteBook& votes() const { return voter_.book(); }
   [[nodiscard]] StopGuard& stop_guard() { return stop_guard_; }
   [[nodiscard]] OutageCheck& outages() { return outages_; }
 
