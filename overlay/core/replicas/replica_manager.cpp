@@ -38,10 +38,14 @@ std::uint64_t unlisted_log_end(const TopicState& channel) {
     return log.number_at(std::max(lsn, log.base()) + 1) - 1;
   };
   const std::uint64_t end = last_number(std::max(log.whole(), log.committed()));
-  const bool is_writing =
-      std::ranges::any_of(channel.replication->holder->kept().all(),
-                          [](const KeptStream& stream) { return !stream.in_flight.empty(); });
-  return is_writing || end > last_number(voter->consumed_lsn()) ? end : 0;
+  // A full disk refuses an announcement that the voter has already seen.
+  const auto is_unstored = [&](const KeptStream& kept) {
+    const auto seen = channel.streams.find(kept.tag);
+    return !kept.in_flight.empty() ||
+           (seen && !kept.is_loading && channel.streams[*seen].highest() > kept.stored.frontier());
+  };
+  const bool lacks_any = std::ranges::any_of(channel.replication->holder->kept().all(), is_unstored);
+  return lacks_any || end > last_number(voter->consumed_lsn()) ? end : 0;
 }
 
 Retention retention_of(const TopicState& topic) {
