@@ -76,17 +76,37 @@ void AbsenceWatch::on_matched(Time now, const TopicState& topic, Time since) {
   absences_[topic.tag].began_late = true;
 }
 
-// A guest that is cut off gets no receipts. A member that cannot be dialled may be reached in other ways.
 void AbsenceWatch::on_silent(Time now, const PeerId& peer, Silence silence) {
+  const bool is_still_listed = note_silent_peer(now, peer, silence);
+  if (is_still_listed && (undialled_.size() < lost_members_max || undialled_.contains(peer)))
+    undialled_[peer] = now;
+}
+
+// A guest that is cut off gets no receipts. A member that cannot be dialled may be reached in other ways.
+bool AbsenceWatch::note_silent_peer(Time at, const PeerId& peer, Silence silence) {
+  bool is_still_listed = false;
   for (const auto& topic : topics_.all()) {
     if (topic->replication || !needs_absence_watch(*topic)) continue;
     const PossibleHolders& holders = topic->multicast.judge().holders();
     const MemberRecord* entry = holders.entry_of(peer);
-    if (entry && (entry->flags & wire::flag_guest) == 0 && !holders.has_ended(peer) &&
-        (silence == Silence::of_link || !topic->members().find(peer)) &&
-        !judged_.contains({topic->tag, {peer, entry->incarnation}}))
-      note_lost(absence_in(*topic, now - silence_noticed_within), *entry, false);
+    if (!entry || (entry->flags & wire::flag_guest) != 0 || holders.has_ended(peer) ||
+        judged_.contains({topic->tag, {peer, entry->incarnation}}))
+      continue;
+    if (silence == Silence::of_dial && topic->members().find(peer))
+      is_still_listed = true;
+    else
+      note_lost(absence_in(*topic, at - silence_noticed_within), *entry, false);
   }
+  return is_still_listed;
+}
+
+// Nobody dials a member again after the roster has dropped it.
+void AbsenceWatch::review_undialled(Time now) {
+  std::erase_if(undialled_, [&](const auto& entry) {
+    const auto& [peer, failed_at] = entry;
+    return peer_.links.find(peer) || !note_silent_peer(failed_at, peer, Silence::of_dial) ||
+           now - failed_at >= silence_noticed_within;
+  });
 }
 
 void AbsenceWatch::on_gone_meanwhile(const TopicState& topic, const MemberRecord& member) {
@@ -281,6 +301,7 @@ void AbsenceWatch::sweep(Time now) {
   const Time silence = peer_.reach.last_silence();
   if (silence != never && now - silence < silence_noticed_within)
     note_silent_members(silence - silence_noticed_within);
+  review_undialled(now);
   if (peer_.reach.cut_off()) {
     const Duration unnoticed = peer_.self.is_leaf() ? peer_.config.membership.leaf_keep_alive : Duration{0};
     if (away_since_ == never) begin_own_absence(silence - silence_noticed_within - unnoticed);

@@ -67,6 +67,9 @@ class AbsenceWatch {
   [[nodiscard]] Absence& absence_in(const TopicState& topic, Time since);
   // `may_witness`: the member was lost together with the others, so it may have had all their events.
   void note_lost(Absence& absence, const MemberRecord& member, bool may_witness) const;
+  // True: a roster still lists the peer, so a failed dial does not count there yet.
+  bool note_silent_peer(Time at, const PeerId& peer, Silence silence);
+  void review_undialled(Time now);
   void note_silent_members(Time since);
   void begin_own_absence(Time since);
   void note_return(Time now, Time absent_since);
@@ -92,6 +95,7 @@ class AbsenceWatch {
   MemberTraces traces_{peer_};
   // The former members whose end has been judged, while the roster remembers them.
   std::set<std::pair<TopicTag, StreamKey>> judged_;
+  std::map<PeerId, Time> undialled_;  // the listed members whose last dial had no answer
   Time review_at_{};
   Time patterns_told_at_ = never;
   Time away_since_ = never;
