@@ -75,7 +75,8 @@ INSTANTIATE_TEST_SUITE_P(Mixed, OutboxStorm, testing::ValuesIn(storm_seeds(15, m
 INSTANTIATE_TEST_SUITE_P(Young, OutboxStorm, testing::ValuesIn(storm_seeds(15, young_seeds)));
 // A stream begins in an implicit topic, and its leaf ends before the replicas have confirmed it (54, 583).
 // A leaf crashes when its events are stored, but have no numbers yet (100588).
-INSTANTIATE_TEST_SUITE_P(Saved, OutboxStorm, testing::Values(54, 583, 100588));
+// A leaf misses a replica's only acknowledgement of an earlier stream (200586).
+INSTANTIATE_TEST_SUITE_P(Saved, OutboxStorm, testing::Values(54, 583, 100588, 200586));
 
 TEST_P(OutboxStorm, DrainsIntoAnOrderedHistory) {
   begin(/*is_hasty=*/true);

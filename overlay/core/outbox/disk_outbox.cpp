@@ -311,13 +311,14 @@ void DiskOutbox::send_backlog(Time now, const TopicState& open, Entry& entry) {
     if (!batch) return;
     TopicState& topic = topics_.edit(open);
     entry.resend_at = now + peer_.rng.jitter(outbox_resend_after * (1 << std::min(entry.resends, 4U)));
-    if (log.front() != log.current())
+    if (log.front() != log.current()) {
       send_earlier(now, topic, batch);
-    else if (!publisher_.send(now, topic, batch, static_cast<bool>(topic.ordering)))
-      return;
-    else
-      for (auto& reading : topic.readers.plain())
-        if (reading->takes()) reading->reader.on_live(now, wire::view_of(batch.bytes()), batch, 0, peer_.fx);
+      if (std::exchange(entry.is_rewound, false)) push_to_replicas(topic, batch);
+      continue;
+    }
+    if (!publisher_.send(now, topic, batch, static_cast<bool>(topic.ordering))) return;
+    for (auto& reading : topic.readers.plain())
+      if (reading->takes()) reading->reader.on_live(now, wire::view_of(batch.bytes()), batch, 0, peer_.fx);
   }
 }
 
@@ -329,6 +330,14 @@ void DiskOutbox::send_earlier(Time now, TopicState& topic, const EventRef& batch
   self.peer = peer_.self.id;
   if (const Arrived* arrived = topic.multicast.on(now, self, wire::Repair{topic.tag}, batch, peer_.fx))
     delivery_.on_batch(now, topic, *arrived);
+}
+
+// Multicast does not forward a repeated batch, and only a repeat makes a replica say again what it holds.
+void DiskOutbox::push_to_replicas(const TopicState& topic, const EventRef& batch) {
+  const PeerId* parent = peer_.links.parent() ? &peer_.links.parent()->peer : nullptr;
+  for (const PeerId& replica : topic.replication->set.voters())
+    if (const LinkInfo* link = peer_.links.find(replica); link && !(parent && *parent == replica))
+      peer_.fx.send(link->id, Flow::repair, wire::Repair{topic.tag, false}, batch);
 }
 
 void DiskOutbox::on(Time now, const LinkInfo& from, const wire::Held& message) {
@@ -402,6 +411,7 @@ void DiskOutbox::settle_earlier(Time now, const TopicState& topic, Entry& entry)
   if (stored < stream.sent && now >= entry.resend_at && linked >= replicas.quorum()) {
     ++entry.resends;
     entry.resend_at = never;
+    entry.is_rewound = true;
     entry.log.rewind(stored);
   }
   if (stored >= stream.last && awaits_number(now, topic, entry)) stored = seq_before(stream.last);

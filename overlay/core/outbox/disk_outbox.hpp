@@ -61,6 +61,7 @@ class DiskOutbox {
     Time resend_at{}, ask_at{};
     Time awaits_all_until = never;  // The next stream waits until then for a replica outside the quorum.
     unsigned resends = 0;
+    bool is_rewound = false;  // The next batch is the first of a resend.
     bool awaits_restore = false;
     // While the peer has a neighbour: when the replicas last confirmed anything, and what that was.
     Time progress_at = never;
@@ -90,6 +91,7 @@ class DiskOutbox {
   void settle_earlier(Time now, const TopicState& topic, Entry& entry);
   void send_backlog(Time now, const TopicState& topic, Entry& entry);
   void send_earlier(Time now, TopicState& topic, const EventRef& batch);
+  void push_to_replicas(const TopicState& topic, const EventRef& batch);
   void deliver_locally(Time now, TopicState& topic, const EventRef& bytes);
   void make_room();
 
