@@ -60,6 +60,16 @@ void Holder::give_up(StreamTag tag, const StreamKey& key, Seq upto) {
   rise(*kept);
 }
 
+// Nobody has the skipped events, so a number for them would be a hole in the log.
+void Holder::skip_settled(StreamTag tag, const StreamKey& key, Seq upto) {
+  if (KeptStream* kept = kept_.find(tag);
+      kept && kept->stored.frontier() < kept->begins && kept->stored.frontier() < upto) {
+    kept->floor = upto;
+    kept->begins = next(upto);
+  }
+  give_up(tag, key, upto);
+}
+
 // --- asking the store
 
 bool Holder::lacks(StreamTag tag, SeqRange range) const {

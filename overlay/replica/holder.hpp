@@ -135,6 +135,8 @@ class Holder {
   void begin_behind(StreamTag tag, const StreamKey& key, Seq upto);
   // The same of one that it knows in part: what is lacking up to `upto` will not come.
   void give_up(StreamTag tag, const StreamKey& key, Seq upto);
+  // The same for events that an earlier generation has numbered. A stream without events begins after them.
+  void skip_settled(StreamTag tag, const StreamKey& key, Seq upto);
 
   [[nodiscard]] bool has_room_for(StreamTag tag) const {
     return kept_.size() < context_.config.streams_max + recovered_expired_ || kept_.find(tag);

@@ -370,7 +370,7 @@ void ReplicaManager::on(const LinkInfo& from, const wire::SettledBefore& message
   if (!topic || !topic->voter() || topic->on_disk()) return peer_.drop_unknown_topic(from, message.topic);
   if (!topic->replication->is_whole() || topic->voter()->view().generation <= message.generation) return;
   const StreamKey key{from.peer, from.incarnation};
-  topic->replication->holder->give_up(peer_.stream_tag(topic->id, key), key, message.upto);
+  topic->replication->holder->skip_settled(peer_.stream_tag(topic->id, key), key, message.upto);
   topic->replication->holder->tell(peer_.fx);
   topics_.schedule_sequencer(*topic);
 }
