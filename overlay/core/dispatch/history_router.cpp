@@ -30,6 +30,12 @@ void want_unlisted(Time now, const PeerContext& peer, const LinkInfo& from, Topi
     topic.replication->catch_up->want(now, peer.stream_tag(topic.id, key), key, batch->last());
 }
 
+bool was_replica_in_memory(const PeerContext& peer, TopicTag topic, const PeerId& successor) {
+  const TopicRecord* record = peer.directory.find(topic);
+  return record && record->contract.durability == Durability::memory && record->replicas.has(successor) &&
+         !record->replicas.has(peer.self.id) && record->former().has(peer.self.id);
+}
+
 }  // namespace
 
 TopicState* HistoryRouter::find_open(const LinkInfo& from, TopicTag tag) {
@@ -68,10 +74,13 @@ void HistoryRouter::on(Time now, const LinkInfo& from, const wire::Trimmed& mess
 // which merges the answers of a quorum.
 void HistoryRouter::on(Time now, const LinkInfo& from, const wire::PastAsk& message) {
   if (wire::is_reserved_reader(message.reader)) return peer_.reject_malformed(from);
+  const bool state_transfer = message.reader == wire::heir_reader;
   TopicState* topic = find_served(from, message.topic);
+  // Its successors would otherwise wait for this peer's copy for ever.
+  if (!topic && state_transfer && was_replica_in_memory(peer_, message.topic, from.peer))
+    return peer_.fx.send(from.id, Flow::control, wire::PastTell{message.topic, message.reader, 0, false, {}});
   if (!topic || !admit_reader(now, peer_, from, *topic)) return;
   send_floor(from, *topic);
-  const bool state_transfer = message.reader == wire::heir_reader;
   if (state_transfer) topic->history_server->cursors.tell_heir(from, peer_.fx);
   if (state_transfer || topic->replication->is_whole())
     topic->history_server->teller.on(from, message, topic->replication->holder->kept(), peer_.fx);
