@@ -187,9 +187,13 @@ INSTANTIATE_TEST_SUITE_P(Young, WorkStorm, testing::ValuesIn(storm_seeds(8, youn
 // A lookup finds the answer to an earlier one (127, 209, 100025). It runs just after a partition has begun
 // (100355) or ended (100154). A node that had stopped has restarted beyond a partition (87).
 // The grant for an earlier get arrives late (285, 100138).
+// Nodes get their admission beyond a partition (618). A stopped node accepts a dial during a lookup (200290).
+// A leaf has had events numbered in two earlier generations (508, 669).
+// The only replica in memory restarts before its successor has copied the queue (300379, 300533).
+// A new node loses its only neighbour, which waited for its seed too (300342).
 INSTANTIATE_TEST_SUITE_P(Saved, WorkStorm,
-                         testing::Values(87, 127, 209, 285, 100025, 100138, 100154, 100355, 200087, 200255,
-                                         200408));
+                         testing::Values(87, 127, 209, 285, 508, 618, 669, 100025, 100138, 100154, 100355,
+                                         200087, 200255, 200290, 200408, 300342, 300379, 300533));
 
 TEST_P(WorkStorm, KeepsWhatIsOnDiskAndWorksAfterwards) {
   begin(/*is_hasty=*/true);

@@ -2,6 +2,7 @@
 #include "overlay/core/base/reach.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace boato {
@@ -45,17 +46,24 @@ std::vector<const NodeEntry*> Reach::counted_nodes() const {
 bool Reach::is_younger_half(const std::vector<const NodeEntry*>& nodes,
                             const std::function<bool(const NodeEntry*)>& belongs) const {
   if (nodes.empty() || peer_.nodes.storage_nodes() == 0) return false;
-  const auto age = [](const NodeEntry* node) { return std::pair{node->seniority, node->id}; };
+  const auto age = [](const NodeEntry* node) {
+    return std::tuple{node->seniority == 0, node->seniority, node->id};
+  };
   return 2 * std::ranges::count_if(nodes, belongs) == std::ssize(nodes) &&
          !belongs(std::ranges::min(nodes, {}, age));
 }
 
-// A node that has stopped may have started again beyond a partition.
+// A node that has stopped may have started again beyond a partition. One that waits for its admission may
+// have got it there.
 bool Reach::may_decide_elsewhere(const std::function<bool(const PeerId&)>& is_silent) const {
-  const std::vector<const NodeEntry*> nodes = defining_nodes(peer_.nodes);
+  std::vector<const NodeEntry*> nodes = defining_nodes(peer_.nodes);
   const auto is_here = [&](const NodeEntry* node) {
     return node->up() && node->phase < wire::NodePhase::stopped && !(is_silent && is_silent(node->id));
   };
+  if (!std::ranges::all_of(nodes, is_here))
+    for (const auto& [id, node] : peer_.nodes.all())
+      if (node.is_storage_node() && node.has_folder() && node.down() && std::ranges::count(nodes, &node) == 0)
+        nodes.push_back(&node);
   return 2 * std::ranges::count_if(nodes, is_here) < std::ssize(nodes) || is_younger_half(nodes, is_here);
 }
 
@@ -102,8 +110,20 @@ bool Reach::awaits_overlay(bool trusts_hearsay) const {
   const auto is_awaited = [](const auto& entry) { return entry.second.stores && entry.second.down(); };
   return is_unfounded_ && peer_.membership.has_seeds() &&
          (peer_.membership.awaits_seed() || std::ranges::any_of(peer_.nodes.all(), is_awaited) ||
-          (trusts_hearsay && std::ranges::any_of(peer_.links.all(), is_isolated))) &&
+          (trusts_hearsay &&
+           (has_outlived_waiting_nodes() || std::ranges::any_of(peer_.links.all(), is_isolated)))) &&
          std::ranges::none_of(peer_.links.all(), &LinkInfo::seedless);
+}
+
+// Any other node takes part in a founding as soon as the register lists it.
+bool Reach::has_outlived_waiting_nodes() const {
+  bool has_outlived = has_lost_waiting_node_;
+  for (const LinkInfo& link : peer_.links.all()) {
+    const NodeEntry* node = leads_to_guest(link) ? nullptr : peer_.nodes.find(link.peer);
+    if (node && !node->has_ended()) return false;
+    has_outlived = has_outlived || (node && (link.peer_reach & wire::role_isolated) != 0);
+  }
+  return has_outlived && peer_.membership.has_seeds();
 }
 
 // Only the admission of a storage node ends a report that has gone round in a circle.
@@ -163,6 +183,8 @@ void Reach::note_link_up(const LinkInfo& link) {
 
 void Reach::note_link_down(Time now, const LinkInfo& link, CloseReason why) {
   if (leads_to_guest(link) || cut_off_) return;
+  has_lost_waiting_node_ =
+      (link.peer_reach & wire::role_isolated) != 0 && std::ranges::all_of(peer_.links.all(), leads_to_guest);
   last_link_was_silent_ = is_silence(why);
   if (last_link_was_silent_) last_silence_ = now;
   has_silent_nodes_ = has_silent_nodes_ || last_link_was_silent_;

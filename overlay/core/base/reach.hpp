@@ -60,6 +60,8 @@ class Reach {
   [[nodiscard]] Time last_silence() const { return last_silence_; }
   [[nodiscard]] bool has_silent_nodes() const { return has_silent_nodes_; }
   [[nodiscard]] bool has_met_a_peer() const { return met_a_peer_; }
+  // The peer has seeds, and the last nodes that it has met have ended while they waited for theirs.
+  [[nodiscard]] bool has_outlived_waiting_nodes() const;
   // The nodes of which this peer must reach half, by rising id.
   [[nodiscard]] std::vector<const NodeEntry*> counted_nodes() const;
   // Exactly half of the nodes belong to this side, and the oldest does not. Only the other side can then
@@ -114,6 +116,8 @@ class Reach {
   bool may_be_outvoted_ = false;  // Nodes that may run beyond a partition can decide without the others.
   bool are_stopped_nodes_silent_ = false;
   bool is_unfounded_ = false;  // No storage node in the register is admitted yet.
+  bool has_lost_waiting_node_ =
+      false;  // The last linked node was isolated, so it may have waited for its seed.
   bool met_a_peer_ = false, met_a_node_ = false;
   bool last_link_was_silent_ = false, cut_off_ = false;
   Time neighbours_expected_until_{}, guests_expected_until_{}, isolated_until_{};

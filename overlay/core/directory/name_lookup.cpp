@@ -127,6 +127,16 @@ NameLookup::Outcome NameLookup::advance(Time now, std::string_view name) {
   }
   if (!is_guest && !peer_.domains.carrier(name) && stopped_nodes_.awaits_refusals(now, lookup.began)) {
     lookup.until = std::max(lookup.until, now);
+    lookup.has_dialled = true;
+    return {};
+  }
+  // A stopped node that accepts the dial runs again, and has not been asked.
+  const auto is_new_node = [&](const LinkInfo& link) {
+    return (link.flags & wire::flag_guest) == 0 && link.since >= lookup.began &&
+           std::ranges::count(lookup.answered, link.peer) == 0;
+  };
+  if (lookup.has_dialled && std::ranges::any_of(peer_.links.all(), is_new_node)) {
+    lookup = start(now, name);
     return {};
   }
   if (lookup.answered.empty() || !lookup.missing.empty()) {

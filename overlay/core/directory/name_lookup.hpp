@@ -62,6 +62,7 @@ class NameLookup {
     std::size_t blind_answers = 0;     // of those, the ones from guests and from peers that are out of touch
     bool is_blind = false;             // This peer is out of touch.
     bool has_admitted_answer = false;  // An admitted storage node has answered.
+    bool has_dialled = false;          // It has waited for the hosts of stopped nodes.
     bool has_open_vote = false;        // A peer has sent NAME_UNDECIDED.
     // A lookup that has ended, but was too old for one of its callers. The others may use it.
     std::optional<Outcome> earlier{};

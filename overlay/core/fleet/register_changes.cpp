@@ -32,6 +32,7 @@ void RegisterChanges::advance(Time now) {
   const bool founds = node->id == peer_.self.id && has_only_joining_nodes(peer_.nodes);
   for (const auto& [id, other] : peer_.nodes.all())
     if (founds && other.stores && (other.up() || (other.down() && !node->is_founder()))) asked.push_back(id);
+  if (founds && peer_.reach.has_outlived_waiting_nodes()) return;
   if (founds ? std::ranges::all_of(asked, agrees) : electorate.has_majority(agrees)) {
     if (node->id == peer_.self.id && !founds && !advance_directory_check(now)) return;
     change_.reset();
