@@ -18,6 +18,13 @@ bool may_lack_names(const Json& request, const Error& error) {
   return error.code == Errc::no_such || (error.code == Errc::timeout && is_repeatable);
 }
 
+bool is_write(const Json& request) {
+  const std::string subject = text_in(request, "do"), action = text_in(request, "action");
+  if (subject == "topic") return changes_topic(request);
+  if (subject == "queue") return action == "create" || action == "remove";
+  return subject == "kv" && (action == "put" || action == "rm");
+}
+
 }  // namespace
 
 Asked ask_once(const Arguments& arguments, const Config& config, Report& report, const Json& request,
@@ -40,9 +47,7 @@ Asked ask_once(const Arguments& arguments, const Config& config, Report& report,
   }
   const Exit left = (*client)->leave(report);
   // The node has ended with the request in its hands, so the outcome is unknown.
-  if (const std::string action = text_in(request, "action"); !items && items.error().code == Errc::closed &&
-                                                             text_in(request, "do") == "kv" &&
-                                                             (action == "put" || action == "rm"))
+  if (!items && items.error().code == Errc::closed && is_write(request))
     items = Error{Errc::timeout, "the write may have taken effect: " + items.error().detail};
   if (!items) return {{}, report.error(items.error())};
   if (left != Exit::done) return {{}, left};

@@ -304,7 +304,9 @@ Exit publish_all(const PubArguments& pub, Client& client, Signals& signals, Repo
       case Client::Wake::closed:
         publisher.give_up();
         publisher.end();
-        if (const auto end = client.reconnect(report, source.ended() ? now : ClientTime::max())) return *end;
+        // The code for a missing node would say that nothing was sent.
+        if (const auto end = client.reconnect(report, source.ended() ? now : ClientTime::max()))
+          return *end == Exit::no_node && publisher.exit() == Exit::time_over ? Exit::time_over : *end;
         publisher.resume();
         break;
       case Client::Wake::signal:

@@ -5,12 +5,14 @@ import contextlib
 import glob
 import os
 import pathlib
+import select
 import shutil
 import signal
+import socket
 import subprocess
 import time
 
-from harness import LabTest, as_lines, await_links, create_topic, kill_all, main, payloads, until
+from harness import PATIENCE, LabTest, as_lines, await_links, create_topic, kill_all, main, payloads, until
 from harness.environment import clock_variables
 
 DISK = ("--durability", "disk")
@@ -234,6 +236,33 @@ class Queues(LabTest):
         member, worker = a.sub("news", "--group", "readers"), a.spawn("queue", "watch", "jobs")
         member.need(lambda: unknown_gaps(member), "a gap")
         worker.need(lambda: "lost its state" in worker.err(), "a warning")
+
+
+class EndedNode(LabTest):
+    def forward_until(self, listener, marker):
+        """Passes one client's requests to node a, and closes the connection after the one with the marker."""
+        client, _ = listener.accept()
+        with client, socket.socket(socket.AF_UNIX) as node:
+            node.connect(self.lab.socket_path("a"))
+            while ready := select.select([client, node], [], [], PATIENCE)[0]:
+                data = ready[0].recv(1 << 16)
+                (node if ready[0] is client else client).sendall(data)
+                if not data or (ready[0] is client and marker in data):
+                    return
+
+    def test_a_write_that_the_node_has_got_is_unknown_and_not_refused(self):
+        self.lab.node("a", "--data-dir", self.lab.path("a"))
+        listener = self.lab.resources.enter_context(socket.socket(socket.AF_UNIX))
+        listener.bind(self.lab.socket_path("dying"))
+        listener.listen()
+        listener.settimeout(PATIENCE)
+        for marker, *words in ((b"event", "pub", "t", "event"), (b"message", "queue", "put", "q", "message"),
+                               (b"create", "topic", "create", "d", *DISK), (b"create", "queue", "create", "q"),
+                               (b"remove", "topic", "rm", "d"), (b"remove", "queue", "rm", "q")):
+            with self.subTest(words):
+                command = self.lab.start("command", *words, env={"BOATO_NODE_NAME": "dying"})
+                self.forward_until(listener, marker)
+                self.assertEqual(command.wait(), 6, command.err())
 
 
 class Stalls(LabTest):
