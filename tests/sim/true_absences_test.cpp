@@ -221,6 +221,19 @@ TEST_P(Newcomer, GetsAGapIfOtherNodesHaveRunWhileItsSeedWasDown) {
   EXPECT_THAT(named->gaps, ElementsAre("absence"));
 }
 
+TEST_P(Newcomer, GetsAGapIfAPublisherHasComeAndGoneBeforeItsFirstContact) {
+  site.cut_off({newcomer});
+  start_nodes();
+  start_newcomer();
+  publish(open(1, "u"), "event");
+  site.lifecycle().leave(1);
+  site.pass(seconds{2});
+  reconnect();
+
+  EXPECT_THAT(pattern->events, IsEmpty());
+  EXPECT_THAT(pattern->gaps, testing::Contains("absence"));
+}
+
 TEST_P(Newcomer, GetsNoGapIfItsSeedHasRunThroughout) {
   site.cut_off({newcomer});
   start_nodes();

@@ -45,9 +45,9 @@ PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order of
     }
     result.wanted = true;
     // The records that arrive while the peer bootstraps are older than the subscription.
-    const bool was_ready = peer_.self.is_leaf() ? peer_.watches.was_answered(pattern.text)
-                                                : pattern.began_ready || peer_.directory.was_exchanged() ||
-                                                      now - pattern.since >= peer_.bootstrap_timeout();
+    const bool was_ready = now - pattern.since >= peer_.bootstrap_timeout() ||
+                           (peer_.self.is_leaf() ? peer_.watches.was_answered(pattern.text)
+                                                 : pattern.began_ready || peer_.directory.was_exchanged());
     if (arrived && pattern.since <= *arrived && was_ready)
       result.owed_since = std::min(result.owed_since, pattern.since);
   }
