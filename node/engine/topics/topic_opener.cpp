@@ -211,8 +211,12 @@ bool TopicOpener::advance_request(Time now, PendingOpen& pending) {
     request.answer.give(handles_.acquire(*pending.tag, pending.name));
   } else if (now >= pending.deadline) {
     const char* silent = core_.topic_ready(*pending.tag) ? "too few replicas of " : "no member of ";
-    request.answer.give(
-        Error{Errc::timeout, silent + pending.name + " answered in time: the topic stays open, try again"});
+    const TopicRecord* record = core_.directory().find(*pending.tag);
+    const bool is_unused = record && record->contacts.empty() && record->replicas.empty() &&
+                           (core_.self().flags & wire::flag_guest) != 0 && !core_.self().is_leaf();
+    const char* advice = is_unused ? "a guest can use a topic only while it has a subscriber or a replica"
+                                   : "the topic stays open, try again";
+    request.answer.give(Error{Errc::timeout, silent + pending.name + " answered in time: " + advice});
   } else {
     return false;
   }
