@@ -255,8 +255,8 @@ struct NameAnswer {
   static constexpr auto fields = Fields<&NameAnswer::token, &NameAnswer::records>{};
 };
 
-// It precedes the answer to a NAME_QUERY or LEAF_WATCH. A creation of the name has been accepted by a voter,
-// and may have been decided elsewhere. Receiver: do not call the name absent. Older releases skip it.
+// It precedes the answer to a NAME_QUERY or LEAF_WATCH. A creation of the name may have been decided by
+// nodes that have not answered. Receiver: do not call the name absent. Older releases skip it.
 struct NameUndecided {
   static constexpr Kind kind = Kind::name_undecided;
   std::string_view name;

@@ -317,7 +317,7 @@ TEST_F(TrueAnswers, TheLastNodeDeniesNoTopicOfNodesThatHaveStartedBeyondAPartiti
   const auto error_at = [&](std::uint32_t peer, const std::string& name) {
     return site.await(peer, find_name_call(site.peer(peer), name, within)).error().code;
   };
-  for (const std::uint32_t peer : {leaf, 0U}) EXPECT_EQ(error_at(peer, "t"), Errc::no_such);
+  for (const std::uint32_t peer : {leaf, 0U}) EXPECT_EQ(error_at(peer, "t"), Errc::no_quorum);
   site.cut_off({0, leaf});
   for (const std::uint32_t node : {1U, 2U}) site.lifecycle().start(node);
   ASSERT_TRUE(open(1, "t", on_disk));
@@ -325,6 +325,28 @@ TEST_F(TrueAnswers, TheLastNodeDeniesNoTopicOfNodesThatHaveStartedBeyondAPartiti
   for (const std::uint32_t peer : {leaf, 0U}) EXPECT_EQ(error_at(peer, "t"), Errc::no_quorum);
   reconnect();
   for (const std::uint32_t peer : {leaf, 0U}) EXPECT_EQ(error_at(peer, "u"), Errc::no_such);
+}
+
+TEST_F(TrueAnswers, TheLastNodeDeniesNoTopicOfNodesThatHaveRunAndStoppedAgain) {
+  const std::uint32_t leaf = site.add_device(true);
+  const std::uint32_t last = site.parent_of(leaf), first = (last + 1) % 3, second = (last + 2) % 3;
+  const auto stop_others = [&] {
+    for (const std::uint32_t node : {first, second}) {
+      site.lifecycle().leave(node);
+      site.pass(seconds{2});
+    }
+  };
+  stop_others();
+  site.pass(seconds{10});
+  site.cut_off({last, leaf});
+  for (const std::uint32_t node : {first, second}) site.lifecycle().start(node);
+  site.pass(seconds{10});
+  ASSERT_TRUE(open(first, "t", on_disk));
+  stop_others();
+  reconnect();
+
+  for (const std::uint32_t peer : {last, leaf})
+    EXPECT_EQ(site.await(peer, find_name_call(site.peer(peer), "t", within)).error().code, Errc::no_quorum);
 }
 
 // The proposer is cut off at some moment of its creation, and may be the only one to know the decision.

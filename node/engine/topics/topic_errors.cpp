@@ -48,8 +48,8 @@ Error unknown_name_error(const std::string& name, LookupState lookup) {
   if (lookup == LookupState::pending)
     return {Errc::timeout, "no peer has said in time whether " + name + " exists: try again"};
   if (lookup == LookupState::undecided)
-    return {Errc::no_quorum, "a creation of " + name +
-                                 " has begun, and a storage node that may know its result is out of reach"};
+    return {Errc::no_quorum,
+            name + " may exist: storage nodes that could have created it are stopped or out of reach"};
   return {Errc::no_quorum,
           "this peer is cut off from its overlay, and does not know whether " + name + " exists"};
 }

@@ -92,8 +92,13 @@ bool NameLookup::awaits_answers(Time now, const Lookup& lookup) const {
 
 // A voter does not know whether the others have accepted too. If all storage nodes have answered without the
 // record, the creation has failed or is still running. A guest has its node's word for that.
+// A refused connection does not show that a stopped node has not run meanwhile.
 bool NameLookup::is_undecided(std::string_view name, const Lookup& lookup) const {
   if ((peer_.self.flags & wire::flag_guest) != 0) return lookup.has_open_vote;
+  const auto is_silent = [&](const NodeEntry* node) {
+    return std::ranges::count(lookup.answered, node->id) == 0;
+  };
+  if (std::ranges::any_of(peer_.reach.stopped_deciders(), is_silent)) return true;
   const auto is_unheard = [&](const auto& entry) {
     const auto& [id, node] = entry;
     const bool was_asked = peer_.nodes.storage_nodes() <= nodes_asked;
