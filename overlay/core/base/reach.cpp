@@ -9,6 +9,7 @@ namespace boato {
 namespace {
 
 constexpr std::uint32_t reach_roles = wire::role_out_of_touch | wire::role_isolated;
+constexpr std::size_t told_callers_max = 256;
 
 bool leads_to_guest(const LinkInfo& link) { return (link.flags & wire::flag_guest) != 0; }
 
@@ -227,10 +228,13 @@ void Reach::tell_links(Time now) {
   if (to_nodes == told_nodes_ && to_guests == told_guests_ && (to_guests == 0 || !has_new_links)) return;
   told_nodes_ = to_nodes;
   told_guests_ = to_guests;
+  if (to_nodes == 0) told_callers_.clear();
   for (const LinkInfo& link : peer_.links.all()) {
+    if (to_nodes != 0 && !link.dialed && !leads_to_guest(link) && told_callers_.size() < told_callers_max)
+      told_callers_.insert(link.peer);
     // Each node waits for a moment after it has dialled its seed, which must not put that seed out of touch.
-    const bool is_own_contact =
-        link.dialed && peer_.nodes.storage_nodes() == 0 && !doubts_majority && !in_minority_;
+    const bool is_own_contact = link.dialed && !told_callers_.contains(link.peer) &&
+                                peer_.nodes.storage_nodes() == 0 && !doubts_majority && !in_minority_;
     const std::uint32_t roles = leads_to_guest(link) ? to_guests : is_own_contact ? 0 : to_nodes;
     if (std::exchange(peer_.links.edit(link.id)->reach, roles) != roles)
       peer_.membership.show_life(link.id, peer_.fx);

@@ -20,6 +20,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <vector>
 
 namespace boato {
@@ -109,6 +110,9 @@ class Reach {
   std::uint64_t counted_revision_ = 0;              // of the register
   std::uint64_t told_revision_ = 0;                 // of the link table
   std::uint32_t told_guests_ = 0, told_nodes_ = 0;  // wire::LinkRoles
+  // The nodes that have dialled this peer while it lacked a majority. A later link may have the other
+  // direction.
+  std::set<PeerId> told_callers_;
   bool in_minority_ = false, has_silent_nodes_ = false;
   bool in_younger_half_ = false;  // It reaches half of the storage nodes, but not the oldest.
   bool lacks_most_ = false;       // It reaches at most half of the storage nodes.
