@@ -15,15 +15,24 @@ bool has_lost_all_nodes(const PeerContext& peer) {
   return peer.reach.has_met_a_peer() && std::ranges::none_of(peer.links.all(), is_node);
 }
 
-// A node that still waits for its admission may have compared its directory only with other newcomers.
-bool needs_admitted_witness(const PeerContext& peer) {
+// A node of an older release is listed by its neighbours, and may count as up although it is not.
+std::vector<const NodeEntry*> admitted_nodes(const PeerContext& peer) {
+  std::vector<const NodeEntry*> nodes;
+  for (const auto& [id, node] : peer.nodes.all())
+    if (node.up() && node.seniority > 0 && !node.by_neighbour) nodes.push_back(&node);
+  return nodes;
+}
+
+bool awaits_own_admission(const PeerContext& peer) {
   const NodeEntry* own = peer.nodes.find(peer.self.id);
-  // A node of an older release is listed by its neighbours, and may count as up although it is not.
-  const auto is_admitted = [](const auto& entry) {
-    return entry.second.up() && entry.second.seniority > 0 && !entry.second.by_neighbour;
-  };
-  return own && own->is_storage_node() && own->seniority == 0 &&
-         std::ranges::any_of(peer.nodes.all(), is_admitted);
+  return own && own->is_storage_node() && own->seniority == 0;
+}
+
+// Such a node may have compared its directory only with other newcomers.
+bool needs_admitted_witness(const PeerContext& peer) {
+  const bool knows_no_topic = peer.self.role != NodeRole::storage &&
+                              (peer.self.flags & wire::flag_guest) == 0 && peer.directory.size() == 0;
+  return (knows_no_topic || awaits_own_admission(peer)) && !admitted_nodes(peer).empty();
 }
 
 bool has_genesis(Bytes statements) {
@@ -46,6 +55,15 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
   // After restarts, a small overlay can be linked before its nodes are neighbours again.
   for (const LinkInfo& link : peer_.links.all())
     if (lookup.unanswered.size() < nodes_asked && (link.flags & wire::flag_guest) == 0) ask(&link);
+  if (needs_admitted_witness(peer_)) {
+    const std::vector<const NodeEntry*> nodes = admitted_nodes(peer_);
+    const auto linked =
+        std::ranges::find_if(nodes, [&](const NodeEntry* node) { return peer_.links.find(node->id); });
+    if (linked != nodes.end())
+      ask(peer_.links.find((*linked)->id));
+    else if (!awaits_own_admission(peer_))
+      peer_.dial_node(*nodes[peer_.rng.below(nodes.size())]);
+  }
   lookup.is_blind = peer_.reach.is_out_of_touch(now);
   peer_.fx.send(lookup.unanswered, Flow::control, wire::NameQuery{lookup.token, name});
   return lookup;
