@@ -14,6 +14,8 @@ namespace {
 constexpr Duration decision_patience = std::chrono::seconds{1};
 constexpr Duration decision_step_within = std::chrono::seconds{10};
 constexpr Duration decision_abandoned_after = std::chrono::seconds{3};
+// On a slow network, each call may end before the acceptances arrive. The next call then uses them.
+constexpr Duration acceptances_kept_for = std::chrono::minutes{1};
 constexpr Duration outbid_pause_min = std::chrono::milliseconds{50};
 constexpr unsigned outbid_doublings_max = 4;
 constexpr std::string_view forget_hint =
@@ -37,10 +39,9 @@ std::vector<PeerId> those_without(std::vector<PeerId> nodes, const Electorate::T
 NameDecider::Decision& NameDecider::decision_for(Time now, std::string_view name, Goal goal) {
   const auto [at, is_new] = decisions_.try_emplace({std::string{name}, goal});
   Decision& decision = at->second;
-  if (is_new) {
-    decision.began = now;
+  if (is_new || now - decision.polled > decision_abandoned_after) decision.began = now;
+  if (is_new)
     begin_step(now, decision, goal == Goal::creation ? wire::VoteStep::prepare : wire::VoteStep::attend);
-  }
   decision.polled = now;
   return decision;
 }
@@ -174,8 +175,16 @@ Result<void, Errc> NameDecider::create(Time now, std::string_view name, const Co
 
   const Electorate electorate = topic_electorate(now, peer_, name);
   const bool has_other_nodes = std::exchange(decision.electorate, electorate.hash()) != electorate.hash();
-  if (has_other_nodes ||
-      now >= (decision.outbid ? decision.resume_at : decision.step_began + decision_step_within))
+  const bool is_chosen =
+      decision.step == wire::VoteStep::accept && !decision.outbid &&
+      electorate.has_majority([&](const PeerId& id) { return decision.round.is_granted_by(peer_, id); });
+  // The chosen topic may have been published by another peer, and removed again.
+  const std::uint64_t free_life = first_free_life(peer_.directory, name);
+  const bool has_other_life =
+      std::exchange(decision.free_life, free_life) != free_life && decision.step == wire::VoteStep::accept;
+  if (has_other_nodes || has_other_life ||
+      (!is_chosen &&
+       now >= (decision.outbid ? decision.resume_at : decision.step_began + decision_step_within)))
     begin_step(now, decision, wire::VoteStep::prepare);
   if (decision.outbid) return wait_until(decision.resume_at);
   if (decision.step == wire::VoteStep::prepare) {
@@ -256,9 +265,12 @@ bool NameDecider::on(Time now, const LinkInfo& from, const wire::VoteReply& repl
 void NameDecider::on_deadline(Time now) {
   if (poll_at_ <= now) poll_at_ = never;
   std::erase_if(decisions_, [&](const auto& entry) {
-    const bool is_settled =
-        entry.first.second == Goal::creation && is_declared(peer_.directory, entry.first.first);
-    return is_settled || now - entry.second.polled > decision_abandoned_after;
+    const auto& [name, goal] = entry.first;
+    const Decision& decision = entry.second;
+    const bool is_accepting = decision.step == wire::VoteStep::accept && !decision.outbid;
+    const bool is_settled = goal == Goal::creation && is_declared(peer_.directory, name);
+    return is_settled ||
+           now - decision.polled > (is_accepting ? acceptances_kept_for : decision_abandoned_after);
   });
 }
 

@@ -50,6 +50,7 @@ class NameDecider {
     wire::VoteStep step{};
     VoteRound round{};
     std::uint64_t electorate = 0, ballot = 0, highest_ballot = 0, first_life = 0;
+    std::uint64_t free_life = 0;     // by this peer's directory, at the last call
     Ballot adopted{};                // of `value`, if a node had accepted it before
     std::vector<std::byte> value{};  // the statements of the new topic
     std::vector<PeerId> promised{};
