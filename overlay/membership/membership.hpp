@@ -82,6 +82,7 @@ class Membership {
   [[nodiscard]] bool has_seeds() const { return seeds_.has_configured(); }
   // This peer has seeds, and none of them has said which nodes it knows. A link alone proves nothing.
   [[nodiscard]] bool awaits_seed() const { return has_seeds() && !seeds_.has_heard_one(); }
+  [[nodiscard]] bool is_seed(const PeerId& peer) const { return seeds_.is_configured(peer); }
   // The peer has sent its register of nodes, or keeps none.
   void on_nodes_heard(const PeerId& peer) { seeds_.on_nodes_heard(peer); }
   [[nodiscard]] const DialFailures& dial_failures() const { return lifecycle_.dial_failures(); }

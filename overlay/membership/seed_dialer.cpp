@@ -94,8 +94,12 @@ SeedDialer::Arrival SeedDialer::on_link_up(const LinkInfo& link) {
           .redialled = redialer_.on_link_up(link)};
 }
 
+bool SeedDialer::is_configured(const PeerId& peer) const {
+  return std::ranges::any_of(seeds_, [&](const Seed& seed) { return seed.configured && seed.peer == peer; });
+}
+
 void SeedDialer::on_nodes_heard(const PeerId& peer) {
-  for (const Seed& seed : seeds_) has_heard_one_ = has_heard_one_ || (seed.configured && seed.peer == peer);
+  has_heard_one_ = has_heard_one_ || is_configured(peer);
 }
 
 void SeedDialer::on_departure(Time now, const LinkInfo& link, bool was_neighbour) {

@@ -32,6 +32,7 @@ class SeedDialer {
   void remove(const Address& address);
   [[nodiscard]] bool empty() const { return seeds_.empty(); }
   [[nodiscard]] bool has_configured() const { return has_configured_; }
+  [[nodiscard]] bool is_configured(const PeerId& peer) const;
   [[nodiscard]] bool has_heard_one() const { return has_heard_one_; }
 
   // Dials the next seed in turn. If that seed is linked already, it returns the link instead.

@@ -239,6 +239,10 @@ void RegisterGossip::sweep(Time now) {
   if (may_rest && now < compare_at_) return;
   const Directory::Active active = peer_.active_links();
   const LinkInfo* link = active.empty() ? nullptr : peer_.links.find(active[rng_.below(active.size())]);
+  // The awaited seed may be linked without being a neighbour.
+  if (!may_rest && informed_)
+    for (const LinkInfo& other : peer_.links.all())
+      if (peer_.nodes.find(other.peer) && peer_.membership.is_seed(other.peer)) link = &other;
   if (!link || !both_keep_register(peer_.self, link->flags) || (link->flags & wire::flag_guest) != 0) return;
   compare_at_ = never;
   if (may_rest)
