@@ -108,12 +108,22 @@ INSTANTIATE_TEST_SUITE_P(DeviceSeeds, SavedProgramWorld,
                          testing::Combine(testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320,
                                                           7279, 20128, 20152, 20212, 20228, 20305, 30155,
                                                           30255, 30324, 40058, 40166, 53239, 55013, 55271,
-                                                          56221, 62129),
+                                                          56221, 62129, 65151),
                                           testing::Values(true)));
 INSTANTIATE_TEST_SUITE_P(NodeSeeds, SavedProgramWorld,
                          testing::Combine(testing::Values(4022, 8137, 8171, 8223, 20485, 31020, 50730, 51515,
                                                           53673, 62683, 63844),
                                           testing::Values(false)));
+
+// A storage node's seed is linked, but is not among its neighbours.
+TEST(ProgramWorld, ALargeOverlayIsFounded) {
+  constexpr std::uint64_t seed = 65977;
+  SwarmOptions options{.long_faults = true, .peers_min = 20, .peers_max = 40};
+  options.devices = true;
+  const Report report = play_programs(with_programs(swarm_scenario(seed, options), seed), {.seed = seed});
+
+  EXPECT_TRUE(report.good()) << to_text(report);
+}
 
 TEST(ProgramWorld, ASeedReplaysExactly) {
   const Report first = play_program_world(2), second = play_program_world(2);

@@ -152,10 +152,11 @@ ApiCall<void> await_keeper(QueueHandle& queue, Time deadline) {
 }
 
 ApiCall<Queue> open_queue(PeerCommon& peer, const std::string& name,
-                          const std::optional<QueueOptions>& declared, Time deadline) {
+                          const std::optional<QueueOptions>& declared, bool is_free, Time deadline) {
   const auto request = std::make_shared<TopicRequest>();
   request->name = queue::topic_of(name);
   if (declared) request->contract = contract_of(*declared);
+  request->is_free = is_free;
   request->within = time_until(peer, deadline);
   auto topic = co_await ask_opener(peer, request);
   if (!topic && topic.error().code == Errc::conflict && declared) {
@@ -224,7 +225,8 @@ ApiCall<Queue> queue_call(PeerCommon& peer, std::string name, std::optional<Queu
     const auto prepared = co_await prepare_creation(peer, name, *options, within);
     if (!prepared) co_return prepared.error();
   }
-  co_return co_await open_queue(peer, name, options, deadline);
+  const bool is_free = !existing && existing.error().code == Errc::no_such;
+  co_return co_await open_queue(peer, name, options, is_free, deadline);
 }
 
 }  // namespace

@@ -43,6 +43,7 @@ void TopicOpener::open_for_publishing(Time now, std::shared_ptr<TopicRequest> re
   pending.queued_at = now;
   pending.discovery_deadline = now + bounded(request->within) / 2;
   pending.deadline = now + bounded(request->within);
+  if (request->is_free) pending.lookup = LookupState::answered;
   pending.request = std::move(request);
   pending.peer = std::move(peer);
 }

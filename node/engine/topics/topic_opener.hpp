@@ -32,6 +32,7 @@ struct TopicRequest {
   bool removes = false;    // with find_only: a removal follows
   bool existing = false;   // an unknown name is an error
   bool resolves = false;   // the answer is null if the name stands for the partitions from NAME/0 on
+  bool is_free = false;    // a lookup of the same call has found no such name, so none is needed
   bool declared = false;   // set before the answer: this request has created the declaration
   Answer<Result<std::shared_ptr<TopicHandle>>> answer;
 };

@@ -161,6 +161,8 @@ Result<void, Errc> NameDecider::publish(Time now, std::string_view name, Bytes s
 Result<void, Errc> NameDecider::create(Time now, std::string_view name, const Contract& contract) {
   Decision& decision = decision_for(now, name, Goal::creation);
   decision.obstacle = unreadiness(Goal::creation);
+  // A leaf fetches the register only now, and forgets it soon after the call has ended.
+  if (peer_.links.parent() && !gossip_.is_informed()) return wait_until(now + decision_patience / 10);
   if (!decision.obstacle.empty()) return Errc::no_quorum;
   const auto choose = [&](const TopicId& id) { return placer_.choose_first(now, id, name, contract); };
   if (peer_.nodes.storage_nodes() == 0 || choose({}).set.empty()) {
