@@ -269,6 +269,26 @@ TEST_P(ReturningSubscriber, GetsNoGapIfANodeHasAlwaysRun) {
   EXPECT_THAT(pattern->gaps, IsEmpty());
 }
 
+// The second parent joins the topic after the leaf's outage has begun, and ends before that outage is judged.
+TEST_F(TrueAnswers, ALeafGetsNoGapForAParentThatHasServedItBriefly) {
+  const std::uint32_t leaf = site.add_device(true), publisher = site.add_device(false);
+  const Heard& heard = subscribe(leaf, "t");
+  const auto topic = open(publisher, "t");
+  site.pass(seconds{30});
+  for (int restart = 0; restart < 2; ++restart) {
+    const std::uint32_t parent = site.parent_of(leaf);
+    site.crash(parent);
+    site.pass(milliseconds{1500});
+    site.lifecycle().start(parent);
+    site.pass(milliseconds{2500});
+    publish(topic, "event");
+  }
+  site.pass(minutes{1});
+
+  EXPECT_THAT(heard.events, testing::SizeIs(2));
+  EXPECT_THAT(heard.gaps, IsEmpty());
+}
+
 // A link refuses events while an earlier one has waited in it for two seconds.
 TEST_F(TrueAnswers, ALeafGetsTheLastEventAfterItsLinkHasStalled) {
   const std::uint32_t leaf = site.add_device(true);

@@ -237,6 +237,7 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
            });
   };
   return std::ranges::any_of(traces_.named_in(topic), [&](const StreamKey& process) {
+    if (traces_.was_parent(topic, process)) return false;
     // The roster also lists a member that has crashed unnoticed, until it counts as failed.
     const Gone* gone = topic.members().find_gone(process.publisher);
     const bool has_failed = gone && (gone->last->flags & wire::flag_leaving) == 0;

@@ -31,6 +31,7 @@ void MemberTraces::note_member(const TopicState& topic, const StreamKey& process
     newest.was_in_roster = true;
     newest.only_publishes = entry && entry->interest == Interest::nothing;
   }
+  newest.was_parent = newest.was_parent || source == Source::admission;
   std::erase_if(noted, [&](const Noted& member) { return member.process == process; });
   if (noted.size() == noted_members_max) noted.erase(noted.begin());
   noted.push_back(newest);
@@ -44,11 +45,21 @@ void MemberTraces::note_farewell(const TopicState& topic, const PeerId& member) 
     if (noted.process == StreamKey{member, gone->last->incarnation}) noted.only_publishes = false;
 }
 
-bool MemberTraces::was_in_roster(const TopicState& topic, const StreamKey& process) const {
+const MemberTraces::Noted* MemberTraces::find_noted(const TopicState& topic, const StreamKey& process) const {
   const auto traces = topics_.find(topic.tag);
-  return traces != topics_.end() && std::ranges::any_of(traces->second.noted, [&](const Noted& member) {
-           return member.was_in_roster && member.process == process;
-         });
+  if (traces == topics_.end()) return nullptr;
+  const auto found = std::ranges::find(traces->second.noted, process, &Noted::process);
+  return found == traces->second.noted.end() ? nullptr : &*found;
+}
+
+bool MemberTraces::was_in_roster(const TopicState& topic, const StreamKey& process) const {
+  const Noted* member = find_noted(topic, process);
+  return member && member->was_in_roster;
+}
+
+bool MemberTraces::was_parent(const TopicState& topic, const StreamKey& process) const {
+  const Noted* member = find_noted(topic, process);
+  return member && member->was_parent;
 }
 
 std::vector<StreamKey> MemberTraces::named_in(const TopicState& topic) const {

@@ -21,12 +21,14 @@ class MemberTraces {
  public:
   explicit MemberTraces(const PeerContext& peer) : peer_{peer} {}
 
-  enum class Source : std::uint8_t { roster, parents_record };
+  enum class Source : std::uint8_t { roster, parents_record, admission };
   void note_member(const TopicState& topic, const StreamKey& process, Source source = Source::roster);
   // Call it when a member has gone from the roster.
   void note_farewell(const TopicState& topic, const PeerId& member);
   // The process is among the last ones that this peer has had in its roster.
   [[nodiscard]] bool was_in_roster(const TopicState& topic, const StreamKey& process) const;
+  // The process has admitted this leaf as its parent, and has thereby reported its streams.
+  [[nodiscard]] bool was_parent(const TopicState& topic, const StreamKey& process) const;
   // The members that the topic's record names. A leaf's record names none, so it lists the noted ones.
   [[nodiscard]] std::vector<StreamKey> named_in(const TopicState& topic) const;
   // The processes that are named now are accounted for.
@@ -41,7 +43,7 @@ class MemberTraces {
  private:
   struct Noted {
     StreamKey process;
-    bool was_in_roster = false;
+    bool was_in_roster = false, was_parent = false;
     // A farewell clears it, and so does the verdict on the end of the process.
     bool only_publishes = false;
   };
@@ -52,6 +54,7 @@ class MemberTraces {
     std::vector<StreamKey> unmet;  // the other ones, at the last review
   };
 
+  [[nodiscard]] const Noted* find_noted(const TopicState& topic, const StreamKey& process) const;
   [[nodiscard]] bool has_met(const TopicState& topic, const Traces& traces, const StreamKey& process) const;
   [[nodiscard]] bool knows_stream(const TopicState& topic, const StreamKey& process) const;
   // True once if a member that only publishes has crashed, and this peer knows none of its events.

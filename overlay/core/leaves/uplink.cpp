@@ -157,6 +157,7 @@ void Uplink::on(Time now, const LinkInfo& from, const wire::LeafRoster& message,
   }
   rosters_.apply_roster_changes(now, *topic);
   if (message.answer != wire::LeafAnswer::last_page) return;
+  absences_.traces().note_member(*topic, {from.peer, from.incarnation}, MemberTraces::Source::admission);
   topic->sponsor.has_leaves = message.has_leaves;
   topic->sponsor.retry_at = {};
   topic->multicast.set_parent(now, from.id, peer_.fx);
