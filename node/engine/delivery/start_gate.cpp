@@ -14,7 +14,7 @@ namespace boato {
 namespace {
 
 constexpr std::size_t gate_bytes_max = std::size_t{4} << 20, gate_item_bytes = 128;
-constexpr std::size_t gate_streams_pruned_above = 16384;
+constexpr std::size_t gate_streams_pruned_above = 16384, gate_first_runs_max = 256;
 // A busy topic always has events in transit, and asking about them would cost every subscriber a round trip.
 constexpr Duration in_transit_for = std::chrono::milliseconds{250};
 constexpr Duration clock_lead_max = std::chrono::seconds{1}, pace_shown_after = std::chrono::seconds{1};
@@ -58,6 +58,7 @@ void StartGate::reset(const TopicRecord& record) {
   evidence_.reset();
   first_number_ = next_number_ = 0;
   asked_about_.clear();
+  first_runs_.clear();
   calm_since_ = never;
 }
 
@@ -156,6 +157,7 @@ std::uint32_t StartGate::admit(const ClockPort& clock, const Held& events, std::
   const StreamKey stream = stream_of_batch(delivery);
   const bool must_wait = is_behind_held(stream);
   const std::uint64_t before = wire::first_of(delivery.batch.bytes()).raw() + events.index - 1;
+  note_arrival(stream, {Seq{before + 1}, Seq{before + events.count}});
   if (!must_wait && passes(stream, Seq{before + 1})) return 0;
   const auto bounds = must_wait ? std::nullopt : judge(clock, events, time_us);
   if (!bounds) {
@@ -226,8 +228,19 @@ void StartGate::drop_oldest() {
   held_.pop_front();
 }
 
+void StartGate::note_arrival(const StreamKey& stream, SeqRange events) {
+  if (first_runs_.size() >= gate_first_runs_max) return;
+  SeqRange& run = first_runs_.try_emplace(stream, events).first->second;
+  if (events.first == next(run.last)) run.last = events.last;
+}
+
+// The core delivers a new stream before it has its start positions, which may then cover those events.
 void StartGate::on_late_start(DeliveryStart skipped, std::optional<Order> order) {
   if (!is_reliable_) return;
+  for (const auto& [stream, run] : first_runs_)
+    if (const auto start = skipped.streams.find(tag_of(stream));
+        start != skipped.streams.end() && start->second <= run.last)
+      start->second = std::min(start->second, Seq{run.first.raw() - 1});
   skipped_.merge(skipped.streams);
   skipped_number_ = skipped.number;
   next_number_ = wire::is_total(order.value_or(Order::total)) ? skipped.next_number : 0;

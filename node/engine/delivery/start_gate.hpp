@@ -104,6 +104,7 @@ class StartGate {
   [[nodiscard]] std::optional<StartEvidence::Bounds> bounds_of(const StreamKey& stream);
   void hold(Time now, const StreamKey& stream, Held item);
   void drop_oldest();
+  void note_arrival(const StreamKey& stream, SeqRange events);
   void drop_held();
   void judge_skipped();
   [[nodiscard]] bool passes(const StreamKey& stream, Seq first);
@@ -115,6 +116,7 @@ class StartGate {
   TopicId topic_;
   bool is_reliable_ = true, has_replicas_ = false, orders_streams_ = false, is_open_ = false;
   std::map<StreamKey, Opening> opened_;
+  std::map<StreamKey, SeqRange> first_runs_;  // The first consecutive events that each stream has brought.
   std::set<StreamKey> waiting_, asked_about_;
   std::map<StreamKey, Pace> paces_;
   std::deque<Held> held_;
