@@ -130,6 +130,7 @@ bool Multicast::is_only_way_for(const LinkInfo& from) const {
 
 void Multicast::stop_receiving() {
   participation_.stop_receiving();
+  puller_.stop();
   start_requester_.cancel();
 }
 

@@ -37,6 +37,26 @@ TEST(Multicast, AMemberWhoseCopyWasLostPullsIt) {
   EXPECT_GE(lab.at(3).counts[Counter::events_pulled], 1U);
 }
 
+TEST(Multicast, AMemberThatUnsubscribesStopsAskingForWhatItHasMissed) {
+  Lab lab{3};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.open(2, Use::publish);
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 2 && (kind == wire::Kind::cast || kind == wire::Kind::repair);
+  };
+  lab.publish(0, tag, "lost");
+  lab.pass(seconds{3});
+  ASSERT_GT(lab.sent[wire::Kind::pull], 0U);
+
+  lab.at(2).core->close_topic(lab.now(), tag, Use::subscribe);
+  lab.drop = nullptr;
+  lab.pass(seconds{60});
+  lab.sent.clear();
+  lab.pass(seconds{30});
+
+  EXPECT_EQ(lab.sent[wire::Kind::pull], 0U);
+}
+
 TEST(Multicast, InACalmTopicFewNeighboursAreToldAtOnce) {
   CoreConfig config;
   config.multicast.have_enough = 100;  // nobody keeps silent because others have spoken

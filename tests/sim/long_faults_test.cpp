@@ -112,7 +112,7 @@ INSTANTIATE_TEST_SUITE_P(DeviceSeeds, SavedProgramWorld,
                                           testing::Values(true)));
 INSTANTIATE_TEST_SUITE_P(NodeSeeds, SavedProgramWorld,
                          testing::Combine(testing::Values(4022, 8137, 8171, 8223, 20485, 31020, 50730, 51515,
-                                                          53673, 62683, 63844),
+                                                          53673, 62683, 63844, 67645),
                                           testing::Values(false)));
 
 // A storage node's seed is linked, but is not among its neighbours.

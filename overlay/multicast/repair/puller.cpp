@@ -139,6 +139,12 @@ void Puller::forget(StreamIndex stream) {
   std::erase_if(holes_, [&](const Hole& h) { return h.stream == stream; });
 }
 
+void Puller::stop() {
+  holes_.clear();
+  speakers_.clear();
+  heard_due_ = heard_put_off_ = never;
+}
+
 Time Puller::next_deadline() const {
   Time soonest = heard_due_;
   for (const Hole& hole : holes_) soonest = std::min(soonest, hole.due);

@@ -50,6 +50,8 @@ class Puller {
   // A replica has let go of everything up to `floor`: what is missing below is told at once.
   void on_expired(Time now, StreamIndex stream, Seq floor);
   void forget(StreamIndex stream);
+  // Ends all requests. A member that no longer receives would drop the answers, and ask for ever.
+  void stop();
   // A bulky batch is on its way through the tree: what is missing is waited for longer.
   void on_bulky(Time now, std::uint64_t bytes) { bulk_.on_batch(now, bytes); }
 
