@@ -181,6 +181,7 @@ if(BOATO_BUILD_TESTS)
     sim/true_absences_test.cpp
     sim/true_answers_test.cpp
     sim/true_lookups_test.cpp
+    sim/true_restores_test.cpp
     sim/true_starts_test.cpp
     sim/true_stops_test.cpp
     sim/world_graph_test.cpp

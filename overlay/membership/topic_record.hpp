@@ -100,6 +100,9 @@ struct TopicRecord {
   std::size_t counted = 0;            // bytes() as the directory's total has it
 
   [[nodiscard]] bool is_restored() const { return succeeds != TopicTag{}; }
+  // A restore has given the events of the log with that genesis hash new IDs, so the old IDs must stay out of
+  // it.
+  [[nodiscard]] bool replaces_log(const Digest& hash) const { return is_restored() && hash != genesis_hash; }
   [[nodiscard]] bool alive() const { return tombstone.empty(); }
   // The narrowest tombstone that deletes this genesis.
   [[nodiscard]] RemovalScope scope() const {

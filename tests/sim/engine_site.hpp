@@ -27,6 +27,8 @@ class EngineSite {
   [[nodiscard]] PeerCommon& peer(std::uint32_t node) { return api_of(world_.peer(node)); }
   [[nodiscard]] Time now() const { return world_.now(); }
   void crash(std::uint32_t node) { world_.lifecycle().crash(node, false); }
+  [[nodiscard]] PeerCore& core(std::uint32_t node) { return world_.peer(node).core(); }
+  [[nodiscard]] Time clock_of(std::uint32_t node) { return world_.peer(node).now(); }
   [[nodiscard]] Lifecycle& lifecycle() { return world_.lifecycle(); }
   [[nodiscard]] Disks& disks() { return world_.disks(); }
   [[nodiscard]] DataFolders& folders() { return world_.folders(); }

@@ -28,7 +28,7 @@ bool keeps_causes(const TopicState& topic) {
 
 void CauseKeeper::on_batch(Time now, const TopicState& topic, const Arrived& arrived) {
   if (!keeps_causes(topic) || wire::is_placeholder(arrived.batch)) return;
-  kept_[topic.tag].batches.push_back({arrived.bytes, now});
+  kept_[topic.tag].batches.push_back({arrived.bytes, topic.replication->founding, now});
   bytes_ += cost_of_cause(arrived.bytes);
   while (bytes_ > kept_causes_bytes_max) drop_oldest();
 }
@@ -43,6 +43,8 @@ void CauseKeeper::drop_oldest() {
 }
 
 bool CauseKeeper::is_needed(Time now, const TopicState& topic, const Batch& batch) const {
+  if (const TopicRecord* record = peer_.directory.find(topic.tag); record && record->replaces_log(batch.log))
+    return false;
   if (std::max(batch.arrived_at, peer_.reach.in_touch_since()) > now - publisher_stores_within) return true;
   const wire::BatchView view = wire::view_of(batch.bytes.bytes());
   return topic.members().find_gone(view.publisher) &&

@@ -28,6 +28,7 @@ class CauseKeeper {
  private:
   struct Batch {
     EventRef bytes;
+    Digest log;  // the hash of the topic's genesis when the batch arrived
     Time arrived_at{};
     Time supply_at{};
     bool has_left_cache = false;  // It is verified, and has memory of its own.

@@ -107,9 +107,9 @@ TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const
 TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
   TopicState& topic = topics_.insert(now, record, nullptr);
   if (topic.replication) replicas_.open_log(now, topic, record);
-  const auto context = std::ranges::find(closed_contexts_, record.tag, &std::pair<TopicTag, Heads>::first);
+  const auto context = std::ranges::find(closed_contexts_, record.tag, &ClosedContext::topic);
   if (context != closed_contexts_.end()) {
-    topic.delivery.restore(now, std::move(context->second));
+    if (!record.replaces_log(context->log)) topic.delivery.restore(now, std::move(context->heads));
     closed_contexts_.erase(context);
   }
   former_positions_.resume(now, topic, peer_.fx);
@@ -140,7 +140,8 @@ void TopicManager::destroy(Time now, TopicState& topic) {
   if (topic.role.joined()) rosters_.leave(now, topic);
   if (auto heads = topic.delivery.take_heads(); heads && !heads->empty()) {
     if (closed_contexts_.size() >= closed_contexts_max) closed_contexts_.erase(closed_contexts_.begin());
-    closed_contexts_.emplace_back(topic.tag, std::move(*heads));
+    closed_contexts_.push_back(
+        {topic.tag, topic.replication ? topic.replication->founding : Digest{}, std::move(*heads)});
   }
   storage_.release(topic);
   topics_.erase(topic);

@@ -93,7 +93,12 @@ class TopicManager {
   std::map<TopicTag, Time> unmatched_;  // When the new topics arrived for which the patterns lacked room.
   bool patterns_lacked_room_ = false;
   // The causal context of recently closed topics. Events published after a reopen depend on it.
-  std::vector<std::pair<TopicTag, Heads>> closed_contexts_;
+  struct ClosedContext {
+    TopicTag topic;
+    Digest log;
+    Heads heads;
+  };
+  std::vector<ClosedContext> closed_contexts_;
 };
 
 }  // namespace boato
