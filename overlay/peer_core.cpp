@@ -612,9 +612,10 @@ std::optional<PastPositions> PeerCore::past_positions(Time now, TopicTag tag, co
   const Time least = asker == self().id ? parts().peer.started : Time::min();
   return positions_at(parts().peer, *topic, std::max(earliest, least), std::max(latest, least));
 }
-DeliveryStart PeerCore::delivery_start(TopicTag tag) const {
+DeliveryStart PeerCore::delivery_start(TopicTag tag, ReaderId reader) const {
   const TopicState* topic = parts().topics.find(tag);
-  return topic ? delivery_start_of(*topic) : DeliveryStart{};
+  if (!topic) return {};
+  return reader == ReaderId{} ? delivery_start_of(*topic) : cursor_start_of(parts().peer, *topic, reader);
 }
 void PeerCore::join_roster(Time now, TopicTag tag) {
   const Step core = step(now);

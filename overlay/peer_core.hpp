@@ -384,7 +384,7 @@ class PeerCore {
   // See positions_at(). Null: the asker may not read the topic.
   [[nodiscard]] std::optional<PastPositions> past_positions(Time now, TopicTag topic, const PeerId& asker,
                                                             Time earliest, Time latest) const;
-  [[nodiscard]] DeliveryStart delivery_start(TopicTag topic) const;
+  [[nodiscard]] DeliveryStart delivery_start(TopicTag topic, ReaderId reader = {}) const;
   [[nodiscard]] bool topic_ready(TopicTag topic) const;
   // Enough replicas have opened the topic to acknowledge events, or it has no replicas.
   [[nodiscard]] bool topic_accepted(TopicTag topic) const;

@@ -28,6 +28,8 @@ struct Reading {
   bool room = true;  // the application can take more
   // Of a total order: where it begins. A NumberedReader of the same id reads, once that is known.
   std::optional<PastStart> by_number{};
+  // It has made a new cursor. In a total order, this is the last number before its start.
+  std::optional<std::uint64_t> began_cursor{};
   bool passed_on = false;        // it does
   bool has_been_behind = false;  // The peer has lacked a quorum since then, so its newest number may be old.
 

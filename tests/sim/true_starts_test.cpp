@@ -119,6 +119,52 @@ TEST_P(OfflineReader, StartsNoEarlierThanItHasAsked) {
 
   EXPECT_EQ(heard.events,
             is_durable ? std::vector<std::string>{"new"} : (std::vector<std::string>{"newest", "new"}));
+  EXPECT_THAT(heard.gaps, IsEmpty());
+}
+
+TEST_P(OfflineReader, GetsTheEventsSinceTheCallOrOneGap) {
+  const auto [subscriber, is_ordered, is_durable] = GetParam();
+  const std::uint32_t device =
+      subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+  const auto topic = open(0, "t", is_ordered ? ordered : on_disk);
+  subscribe(device, "t");
+  site.pass(seconds{5});
+  restart_cut_off(device);
+  const Heard& heard =
+      subscribe(device, "t",
+                is_durable ? SubscribeOptions{.durable = "d"} : SubscribeOptions{.from = Start::events(1)});
+  site.pass(seconds{30});
+  publish(topic, "meanwhile");
+  reconnect();
+  publish(topic, "new");
+  site.pass(seconds{10});
+
+  if (heard.gaps.empty()) {
+    EXPECT_THAT(heard.events, ElementsAre("meanwhile", "new"));
+  } else {
+    EXPECT_THAT(heard.gaps, ElementsAre("late_start"));
+    EXPECT_THAT(heard.events, ElementsAre("new"));
+  }
+}
+
+TEST_P(OfflineReader, WaitsForTheContractOfAnUnknownName) {
+  const auto [subscriber, is_ordered, is_durable] = GetParam();
+  const std::uint32_t device =
+      subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+  restart_cut_off(device);
+  site.pass(seconds{30});
+  Contract contract = is_ordered ? ordered : on_disk;
+  contract.replicas = 1;
+  publish(open(0, "t", contract), "old");
+  const Heard& heard = subscribe(device, "t", {.from = Start::beginning(), .durable = is_durable ? "d" : ""});
+  site.pass(seconds{30});
+  reconnect();
+
+  EXPECT_THAT(heard.events, ElementsAre("old"));
+  for (const Seen& seen : heard.items) {
+    const auto* status = std::get_if<Status>(&seen.item);
+    EXPECT_FALSE(status && status->kind == Status::Kind::topic_refused) << status->detail;
+  }
 }
 INSTANTIATE_TEST_SUITE_P(Kinds, OfflineReader,
                          testing::Combine(testing::Values(Subscriber::leaf, Subscriber::node,

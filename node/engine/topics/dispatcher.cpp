@@ -102,7 +102,7 @@ void Dispatcher::on_delivery(const Delivery& delivery) {
 }
 
 StartGate* Dispatcher::find_or_add_gate(Feed& feed, TopicTag tag) const {
-  if (!feed.start || feed.reader != ReaderId{}) return nullptr;
+  if (!feed.start) return nullptr;
   SubscriptionStart& start = *feed.start;
   auto gate = start.gates.find(tag);
   if (gate == start.gates.end()) {
@@ -113,8 +113,9 @@ StartGate* Dispatcher::find_or_add_gate(Feed& feed, TopicTag tag) const {
   return &gate->second;
 }
 
+// The replicas give a reader no old event, so its gate only judges what the start has skipped.
 StartGate* Dispatcher::gate_of(Feed& feed, TopicTag tag) const {
-  StartGate* gate = find_or_add_gate(feed, tag);
+  StartGate* gate = feed.reader == ReaderId{} ? find_or_add_gate(feed, tag) : nullptr;
   return gate && !gate->is_open() ? gate : nullptr;
 }
 
@@ -160,7 +161,7 @@ void Dispatcher::note_start(const Route& route, Feed& feed) {
   const bool is_prompt = common_.clock->now() - called_at < (was_in_touch ? prompt_within : joins_within);
   // A pattern counts as ready without the topics that its peer does not know yet.
   if (is_prompt && (feed.start->knew_topics || !feed.wildcard())) return;
-  gate->on_late_start(core_.delivery_start(route.tag), feed.order());
+  gate->on_late_start(core_.delivery_start(route.tag, feed.reader), feed.order());
   follow_gate(route, feed, *gate);
 }
 

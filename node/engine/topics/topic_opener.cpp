@@ -265,6 +265,7 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
                                       pending.name, is_cut_off ? LookupState::out_of_touch : pending.lookup));
     return true;
   }
+  if (awaits_contact(now, pending, carrier)) return false;
   if (feed.optimistic() && !(carrier && carrier->contract.order == Order::total)) {
     reject_feed(feed, optimistic_order_error(pending.name, carrier));
     return true;
@@ -286,6 +287,21 @@ bool TopicOpener::advance_feed(Time now, PendingOpen& pending) {
     attach_feed(now, feed, *tag);
   else
     reject_feed(feed, subscribe_error(tag.error(), feed.subscription()));
+  return true;
+}
+
+// An implicit topic has no history, and only the overlay can say whether the name is a disk topic.
+bool TopicOpener::awaits_contact(Time now, PendingOpen& pending, const TopicRecord* carrier) {
+  const SubscriptionState& subscription = pending.feed->subscription();
+  const bool wants_last_values = subscription.options().from.kind() == Start::Kind::last;
+  const bool needs_replicas = subscription.durable() || (subscription.reads_past() && !wants_last_values);
+  if (!needs_replicas || (carrier && !carrier->implicit) || !core_.is_out_of_touch(now)) return false;
+  if (std::exchange(pending.has_told_wait, true)) return true;
+  Status status;
+  status.kind = Status::Kind::no_quorum;
+  status.topic = pending.name;
+  status.detail = "this peer is out of touch with its overlay, and waits for the contract of " + pending.name;
+  dispatcher_.notify(*pending.feed, std::move(status));
   return true;
 }
 

@@ -91,12 +91,14 @@ class TopicOpener {
     std::size_t links_asked = 0;                          // the revision of the links at the last question
     bool declares = false;          // the request creates the topic, so it waits for the replicas
     bool from_first_event = false;  // the feed waited in an implicit topic when its carrier was declared
+    bool has_told_wait = false;
     bool creates_no_topic = false;  // the feed reads history, and its topic was removed or refused
   };
 
   // The advance functions return true when the entry is finished.
   bool advance_request(Time now, PendingOpen& pending);
   bool advance_feed(Time now, PendingOpen& pending);
+  [[nodiscard]] bool awaits_contact(Time now, PendingOpen& pending, const TopicRecord* carrier);
   [[nodiscard]] bool awaits_discovery(Time now, PendingOpen& pending, const TopicRecord* carrier);
   // `answered` if the request needs no question.
   [[nodiscard]] LookupState lookup_for_request(Time now, PendingOpen& pending);

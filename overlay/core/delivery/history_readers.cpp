@@ -189,8 +189,10 @@ void HistoryReaders::report_cursor(Time now, TopicState& topic, Reading& reading
     const char* remark = cursor.forgets() && !cursor.known() ? "no replica had this cursor" : "";
     peer_.fx.tell({TopicNotice::Kind::saved, topic.tag, {}, saved, remark, id});
   }
-  if (cursor.attached() && !cursor.begun() && reading.reader.knows_starts())
+  if (cursor.attached() && !cursor.begun() && reading.reader.knows_starts()) {
     cursor.begin(now, reading.reader.starts());
+    reading.began_cursor = 0;
+  }
   // The reader pauses until its start is stored, and while it is in doubt whether it still owns the cursor.
   if (reading.begun()) set_room(now, topic.tag, id, reading.room);
 }
@@ -231,10 +233,11 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
   if (start.kind == PastKind::events) from = newest - std::min(start.value, newest) + 1;
   if (start.kind == PastKind::number) from = std::max<std::uint64_t>(start.value, 1);
   NumberedPosition before{topic.channel().multicast.mark_generation(), from - 1};
-  if (reading.cursor && reading.cursor->begun())
-    before = position_of(reading.cursor->taken(), before.generation);
-  else if (reading.cursor)  // The reader starts when a quorum has stored this.
+  if (reading.cursor && !reading.cursor->begun()) {  // The reader starts when a quorum has stored this.
+    reading.began_cursor = before.number;
     return reading.cursor->begin(now, spans_of(before, 0));
+  }
+  if (reading.cursor) before = position_of(reading.cursor->taken(), before.generation);
   reading.passed_on = true;
   add_numbered(now, topic, reading.reader.id(), before.number + 1, before.number == 0 ? start : PastStart{},
                reading.reader.where(), before.generation);

@@ -125,6 +125,16 @@ DeliveryStart delivery_start_of(const TopicState& topic) {
   return start;
 }
 
+DeliveryStart cursor_start_of(const PeerContext& peer, const TopicState& topic, ReaderId reader) {
+  DeliveryStart start;
+  const Reading* reading = topic.readers.find(reader);
+  if (!reading || !reading->began_cursor) return start;
+  start.number = *reading->began_cursor;
+  for (const StreamSpan& span : reading->reader.starts())
+    start.streams.emplace(peer.stream_tag(topic.id, {span.publisher, span.incarnation}), span.upto);
+  return start;
+}
+
 PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Time earliest, Time latest) {
   PastPositions past;
   past.is_intact_replica = topic.replica() && topic.replication->is_whole() && !topic.replication->lost;

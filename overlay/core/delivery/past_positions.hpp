@@ -5,6 +5,7 @@
 #pragma once
 
 #include "overlay/base/strong.hpp"
+#include "overlay/effects/past.hpp"
 
 #include <cstdint>
 #include <map>
@@ -37,6 +38,9 @@ struct DeliveryStart {
 };
 
 [[nodiscard]] DeliveryStart delivery_start_of(const TopicState& topic);
+// What the reader has skipped, if it has made a new cursor.
+[[nodiscard]] DeliveryStart cursor_start_of(const PeerContext& peer, const TopicState& topic,
+                                            ReaderId reader);
 // The moment lies between `earliest` and `latest`.
 [[nodiscard]] PastPositions positions_at(const PeerContext& peer, const TopicState& topic, Time earliest,
                                          Time latest);
