@@ -35,6 +35,7 @@ void ReaderOutput::report_gap(Time now, ReadPosition& position, Seq upto, GapRea
     fx.deliver(GapNotice{reader_.tag, position.key.publisher, position.key.incarnation, next(position.done),
                          upto, reason, Order::fifo, reader_.id});
   positions_.advance(now, position, upto);
+  has_passed_loss_ = has_passed_loss_ || (reason == GapReason::lost && !buffered_.empty());
   causes_.on_advanced(position);
 }
 
@@ -44,8 +45,29 @@ void ReaderOutput::buffer(const ReadPosition& position, Seq first, const EventRe
     buffered_bytes_ += bytes.size();
 }
 
+// False: every buffered batch follows a hole, or waits for a cause.
+bool ReaderOutput::deliver_oldest(Time now, Effects& fx) {
+  std::multimap<std::uint64_t, decltype(buffered_)::iterator> by_time;
+  for (auto& [key, position] : positions_.all()) {
+    auto at = buffered_.upper_bound({position.tag, next(position.done)});
+    if (at == buffered_.begin() || (--at)->first.first != position.tag) continue;
+    const wire::BatchView batch = wire::view_of(at->second.bytes.bytes());
+    if (wire::EventView first; positions_.clamp(position, batch.last()) > position.done &&
+                               wire::EventCursor{batch.events}.next(first))
+      by_time.emplace(first.time_us, at);
+  }
+  return std::ranges::any_of(by_time, [&](const auto& entry) {
+    const auto& [bytes, hops] = entry.second->second;
+    return try_deliver(now, *positions_.find(entry.second->first.first), wire::view_of(bytes.bytes()), bytes,
+                       hops, fx);
+  });
+}
+
+// The causes of a lost event are unknown, so the publishers' clocks order the events that were held behind
+// it.
 void ReaderOutput::deliver_buffered(Time now, Effects& fx) {
   if (!reader_.has_room) return;
+  while (has_passed_loss_) has_passed_loss_ = deliver_oldest(now, fx);
   while (ReadPosition* position = causes_.next_unblocked()) {
     deliver_buffered(now, *position, fx);
     causes_.unblock_dependents(now, position->tag);

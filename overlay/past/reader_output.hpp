@@ -36,6 +36,7 @@ class ReaderOutput {
   };
 
   void deliver_buffered(Time now, ReadPosition& position, Effects& fx);
+  bool deliver_oldest(Time now, Effects& fx);
   [[nodiscard]] std::size_t bytes_max() const {
     return std::min(reader_.config.cached_bytes, share_.allowance());
   }
@@ -46,6 +47,7 @@ class ReaderOutput {
   ReadShare share_;
   std::map<std::pair<StreamTag, Seq>, Buffered> buffered_;
   std::size_t buffered_bytes_ = 0;
+  bool has_passed_loss_ = false;
 };
 
 }  // namespace boato
