@@ -418,6 +418,11 @@ void LossJudge::on_deadline(Time now, Effects& fx) {
   if (due_ > now) return;
   const Duration passed = std::min(now - std::exchange(looked_at_, now), inquiry_interval);
   due_ = now + inquiry_interval;
+  // While an answer crosses a thin link, each further request would bring another copy of its events.
+  const auto brings_answer = [&](const LinkInfo& link) {
+    return link.transfer.has_repairs && link.transfer.brings(context_.tag);
+  };
+  if (!inquiries_.empty() && std::ranges::any_of(context_.links.all(), brings_answer)) return;
   Requests requests;
   for (auto at = inquiries_.begin(); at != inquiries_.end();) {
     Inquiry& inquiry = at->second;
