@@ -494,6 +494,12 @@ void PeerCore::close_reader(Time now, TopicTag tag, ReaderId reader) {
   core->finish_step(now);
 }
 
+void PeerCore::await_receipts(Time now, TopicTag tag, Seq upto) {
+  const Step core = step(now);
+  if (TopicState* topic = core->topics.edit(tag); topic && topic->multicast.await_receipts(upto))
+    core->peer.casts.ask_for_taken(now, tag, core->peer.fx);
+}
+
 bool PeerCore::publish(Time now, TopicTag tag, wire::BatchBuilder& batch, Seq first) {
   const Step core = step(now);
   TopicState* topic = core->topics.edit(tag);

@@ -288,6 +288,8 @@ class PeerCore {
   // Publishes a batch. `first` must be the number after last_published(). The batch's
   // slab must belong to the peer's pool. False: the topic is not open for publishing.
   bool publish(Time now, TopicTag topic, wire::BatchBuilder& batch, Seq first);
+  // A program waits for the receipts up to this event, published or not, so no member should delay them.
+  void await_receipts(Time now, TopicTag topic, Seq upto);
   // Sends encoded events to all receivers as a preview (wire/preview.hpp). publish() must get them soon
   // afterwards. False: the topic, an event or a link does not allow that, and nothing was sent.
   bool preview(Time now, TopicTag topic, Bytes events, Seq first);

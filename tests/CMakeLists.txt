@@ -169,6 +169,7 @@ if(BOATO_BUILD_TESTS)
     sim/heap_test.cpp
     sim/long_faults_test.cpp
     sim/measures_test.cpp
+    sim/prompt_receipts_test.cpp
     sim/reachability_test.cpp
     sim/scenario_test.cpp
     sim/join_storm_test.cpp

@@ -45,6 +45,7 @@ void CoreParts::prepare_effects() {
     sequencers.run(last_step_);
     finish_step(last_step_);
   }
+  peer.casts.tell_with_other_frames(peer.fx);
   // The relays take the frames of relayed links, so the check comes first.
   for (;;) {
     withhold_unreadable(last_step_, peer, topics);

@@ -102,6 +102,7 @@ class Multicast {
                          Effects& fx) {
     return sender_.publish(now, batch, bytes, flood, fx);
   }
+  [[nodiscard]] bool await_receipts(Seq upto) { return send_log_.await_receipts(upto); }
   void send_pending(Time now, Effects& fx) { sender_.send_pending(now, fx); }
   void reroute(Time now, Duty duty, Effects& fx) { sender_.reroute(now, std::move(duty), fx); }
   void on_acknowledged(const Duty& duty, Effects& fx) {

@@ -30,8 +30,10 @@ enum CastFlags : std::uint8_t {
   cast_takeover = 1,  // another child did not take this part in time
   cast_flood =
       2,  // mass death: whoever finds the batch new sends it on to all its mesh links, with an empty interval
-  cast_no_duty = 4,  // the interval is empty: only for the receiver
-  cast_in_site = 8,  // the interval includes only the members at the receiver's site
+  cast_no_duty = 4,   // the interval is empty: only for the receiver
+  cast_in_site = 8,   // the interval includes only the members at the receiver's site
+  cast_awaited = 16,  // The publisher waits for its receipt, so TAKEN leaves at once.
+  cast_patient = 32,  // Nobody waits for TAKEN, so it may ride on a later frame, or leave within a second.
 };
 
 struct CastRun {
@@ -56,6 +58,13 @@ struct TakenRuns {
   List<CastRun, cast_runs_max> runs;
   std::uint64_t declined = 0;
   static constexpr auto fields = Fields<&TakenRuns::runs, &TakenRuns::declined>{};
+};
+
+// Receiver: somebody now waits for the TAKEN of the CASTs up to this number, which may still be on their way.
+struct TakenAsk {
+  static constexpr Kind kind = Kind::taken_ask;
+  std::uint64_t upto = 0;
+  static constexpr auto fields = Fields<&TakenAsk::upto>{};
 };
 
 enum class MeshVerb : std::uint8_t { ask = 0, yes = 1, no = 2, leave = 3 };

@@ -135,6 +135,7 @@ enum class Kind : std::uint8_t {
   received = 170,
   stable = 171,
   taken_runs = 172,  // multicast: TAKEN on a link that interleaves topics
+  taken_ask = 173,
   // leaves and their parents
   leaf_hello = 176,
   leaf_watch = 177,

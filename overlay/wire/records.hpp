@@ -45,13 +45,14 @@ enum PeerFlags : std::uint32_t {
       67108864,  // node record: it has no seeds and no admission, so it founds an overlay by itself
   // As a replica, it endorses checkpoints and leaves the duties of a topic to the elected leader.
   flag_endorses = 268435456,
-  flag_joins = 536870912,  // takes several batches in one PAST_GIVE, and answers INDEX_READ
+  flag_joins = 536870912,     // takes several batches in one PAST_GIVE, and answers INDEX_READ
+  flag_patient = 1073741824,  // delays the TAKEN of a patient CAST, and understands TAKEN_ASK
 };
 // The flags that every peer of this release has.
-inline constexpr std::uint32_t release_flags = flag_lifecycle | flag_circuits | flag_introduces |
-                                               flag_access | flag_register | flag_routes | flag_reports |
-                                               flag_groups | flag_denials | flag_serves_leaves |
-                                               flag_indexes | flag_endorses | flag_joins | flag_ranks;
+inline constexpr std::uint32_t release_flags =
+    flag_lifecycle | flag_circuits | flag_introduces | flag_access | flag_register | flag_routes |
+    flag_reports | flag_groups | flag_denials | flag_serves_leaves | flag_indexes | flag_endorses |
+    flag_joins | flag_ranks | flag_patient;
 inline constexpr std::uint32_t leaf_flags = flag_leaf | flag_guest | flag_weak | flag_no_inbound;
 
 // Statement type 1. Travels in the handshake's identity payload.

@@ -23,7 +23,7 @@ struct CastTo {
   static constexpr Kind kind = Kind::cast_to;
   TopicTag topic;
   Bytes recipients;
-  std::uint8_t flags = 0;  // as of CAST: takeover
+  std::uint8_t flags = 0;  // as of CAST: takeover, awaited
   std::uint8_t hops = 0;
   std::uint64_t number = 0;  // as of CAST
   static constexpr auto fields =

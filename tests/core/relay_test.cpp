@@ -86,6 +86,7 @@ class NatLab : public Lab {
 TEST(Relay, PeersBehindNatsExchangeEventsThatTheRelayDoesNotHandle) {
   NatLab lab{1, 2};
   const TopicTag tag = lab.connect(1, 2);
+  lab.at(1).core->await_receipts(lab.now(), tag, Seq{20});
   lab.stream(1, tag, 20, milliseconds{10});
   lab.pass(milliseconds{200});
 

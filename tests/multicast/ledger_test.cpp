@@ -50,9 +50,18 @@ struct Ledger {
     ledger.check_invariants();
     return out;
   }
-  void receive(std::uint64_t number = 0) {
+  // Returns whether its frame is patient.
+  bool send_last_hop(std::uint8_t flags = 0) {
+    Duty duty;
+    duty.flags = flags;
+    duty.is_last_hop = true;
+    const bool is_patient = (ledger.flags_for(link, duty) & wire::cast_patient) != 0;
+    ledger.sent(now, link, duty);
+    return is_patient;
+  }
+  void receive(std::uint64_t number = 0, std::uint8_t flags = 0) {
     received = number > 0 ? number : received + 1;
-    ledger.received(now, link.id, received, fx);
+    ledger.received(now, link.id, received, fx, flags);
   }
   void pass(Duration d) {
     now += d;
@@ -143,6 +152,74 @@ TEST(CastLedger, TakenComesSoonAfterALoneCastAndMoreRarelyInAFlow) {
   EXPECT_EQ(tells(3, lab.config.taken_after), 0U);
   EXPECT_EQ(tells(0, lab.config.taken_flow), 1U);
   EXPECT_EQ(tells(static_cast<int>(lab.config.taken_every), Duration{0}), 1U) << "a fast flow does not wait";
+}
+
+TEST(CastLedger, AnAwaitedCastIsAcknowledgedAtOnce) {
+  Ledger lab;
+  lab.receive(0, wire::cast_awaited);
+
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(1));
+}
+
+TEST(CastLedger, APatientCastIsAcknowledgedLateOrWithAnotherFrame) {
+  Ledger lab;
+  lab.receive(0, wire::cast_patient);
+  lab.pass(lab.config.taken_patient - milliseconds{1});
+  EXPECT_THAT(lab.fx.sends(), testing::IsEmpty());
+  lab.pass(milliseconds{1});
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(1));
+
+  lab.fx.clear();
+  lab.receive(0, wire::cast_patient);
+  lab.fx.send(LinkId{2}, Flow::control, wire::Mesh{});
+  lab.ledger.tell_with_other_frames(lab.fx);
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(1));
+  lab.fx.send(lab.link.id, Flow::control, wire::Mesh{});
+  lab.ledger.tell_with_other_frames(lab.fx);
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(3));
+  EXPECT_EQ(lab.ledger.next_deadline(), never);
+}
+
+TEST(CastLedger, AHoleEndsThePatienceOfTheReceiver) {
+  Ledger lab;
+  lab.receive(1, wire::cast_patient);
+  lab.receive(3, wire::cast_patient);
+  lab.pass(lab.config.taken_after);
+
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(1));
+}
+
+TEST(CastLedger, AQuestionCoversTheCastsThatItHasOvertaken) {
+  Ledger lab;
+  lab.receive(1, wire::cast_patient);
+  lab.ledger.on_asked(lab.link.id, 2, lab.fx);
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(1));
+  lab.receive(2, wire::cast_patient);
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(2));
+  lab.receive(3, wire::cast_patient);
+  EXPECT_THAT(lab.fx.sends(), testing::SizeIs(2));
+}
+
+TEST(CastLedger, APatientDutyDelaysNoTakeoverOfAnUrgentOne) {
+  Ledger lab;
+  ASSERT_TRUE(lab.send_last_hop());
+  lab.pass(lab.config.taken_patient);
+  EXPECT_THAT(lab.given, testing::IsEmpty());
+  lab.taken(1);
+
+  ASSERT_TRUE(lab.send_last_hop());
+  lab.send(1);
+  lab.pass(lab.config.taken_min);
+  EXPECT_THAT(lab.given, testing::SizeIs(2));
+}
+
+TEST(CastLedger, OnlyAFewUnawaitedCastsToAPeerOfThisReleaseArePatient) {
+  Ledger lab, older;
+  older.link.flags &= ~std::uint32_t{wire::flag_patient};
+  EXPECT_FALSE(older.send_last_hop());
+  EXPECT_FALSE(lab.send_last_hop(wire::cast_awaited));
+  for (std::size_t i = 1; i < lab.config.patient_casts_max; ++i) EXPECT_TRUE(lab.send_last_hop());
+  EXPECT_FALSE(lab.send_last_hop());
 }
 
 TEST(CastLedger, ALateTakenStillCountsForThePublisher) {

@@ -30,7 +30,7 @@ using AllMessages =
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
                NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns, LeafHello, LeafWatch,
                IndexRead, IndexPage, LeafJoin, LeafRoster, LeafFrontiers, LeafFormerMembers, LeafAbsence,
-               Ended, OutageQuery, OutageAnswer, NameUndecided>;
+               Ended, OutageQuery, OutageAnswer, NameUndecided, TakenAsk>;
 
 // f.operator()<M>() for each.
 template <class F>

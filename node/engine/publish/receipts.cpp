@@ -264,8 +264,23 @@ void ReceiptBook::close(const std::string& reason) {
   callbacks_.clear();
 }
 
+bool ReceiptBook::expects_wait(Seq first) {
+  std::lock_guard lock{mutex_};
+  const bool is_expected = first <= next(asked_upto_);
+  has_unawaited_ = !is_expected;
+  return is_expected;
+}
+
+void ReceiptBook::note_question(Seq seq, std::uint32_t copies) const {
+  asked_upto_ = std::max(asked_upto_, seq);
+  if (!has_unawaited_ || answer(seq, copies)) return;
+  has_unawaited_ = false;
+  if (on_late_wait_) on_late_wait_();
+}
+
 Result<Receipt> ReceiptBook::receipt(Seq seq, std::uint32_t copies) const {
   std::lock_guard lock{mutex_};
+  note_question(seq, copies);
   if (auto known = answer(seq, copies)) return std::move(*known);
   if (lacks_quorum_for(copies)) return *minority_;
   if (closed_) return *closed_;
@@ -274,11 +289,13 @@ Result<Receipt> ReceiptBook::receipt(Seq seq, std::uint32_t copies) const {
 
 bool ReceiptBook::answered(Seq seq, std::uint32_t copies) const {
   std::lock_guard lock{mutex_};
+  note_question(seq, copies);
   return closed_ || answer(seq, copies);
 }
 
 void ReceiptBook::when(Seq seq, std::uint32_t copies, Callback callback, bool is_patient) {
   std::lock_guard lock{mutex_};
+  note_question(seq, copies);
   if (auto receipt = answer(seq, copies)) {
     run_([callback = std::move(callback), result = *std::move(receipt)] { callback(result); });
   } else if (lacks_quorum_for(copies) && !is_patient) {

@@ -62,10 +62,18 @@ class ReceiptBook {
   using Callback = std::function<void(const Result<Receipt>&)>;
   using Run = std::function<void(std::function<void()>)>;  // on the delivery thread
 
-  ReceiptBook(PeerId self, Incarnation incarnation, Run run)
-      : self_{self}, incarnation_{incarnation}, run_{std::move(run)} {}
+  // Any thread calls `on_late_wait` when a program begins to wait for an event for which no wait was
+  // expected.
+  ReceiptBook(PeerId self, Incarnation incarnation, Run run, std::function<void()> on_late_wait = {})
+      : self_{self},
+        incarnation_{incarnation},
+        run_{std::move(run)},
+        on_late_wait_{std::move(on_late_wait)} {}
 
   // Loop thread.
+  // Call it before a batch leaves, which is often before its publisher begins to wait. A wait is therefore
+  // expected for the first event, and whenever the receipt of the previous one was asked for.
+  [[nodiscard]] bool expects_wait(Seq first);
   void on_taken(const TakenNotice& taken);
   void on_ordered(const OrderedNotice& ordered);
   void on_in_outbox(Seq upto);
@@ -107,18 +115,22 @@ class ReceiptBook {
   };
   [[nodiscard]] std::optional<Result<Receipt>> answer(Seq seq, std::uint32_t copies) const;
   [[nodiscard]] bool lacks_quorum_for(std::uint32_t copies) const { return minority_ && copies != in_outbox; }
+  void note_question(Seq seq, std::uint32_t copies) const;
   void note_taken(const TakenNotice& taken);
   void answer_callbacks(Seq first, Seq last);
 
   const PeerId self_;
   const Incarnation incarnation_;
   const Run run_;
+  const std::function<void()> on_late_wait_;
   std::atomic<bool> in_minority_{false};
   mutable std::mutex mutex_;
   ChangeSignal changed_;
   SeqSet alone_;               // there was nobody else to take these; guarded by mutex_, as all below
   std::vector<SeqSet> taken_;  // [k - 1]: by at least k others
   SeqSet stored_, on_all_replicas_, resent_;
+  mutable Seq asked_upto_;
+  mutable bool has_unawaited_ = false;  // A batch has left without an expected wait.
   Seq in_outbox_, handed_over_{UINT64_MAX};
   PlaceBook places_;
   std::multimap<std::uint64_t, Pending> callbacks_;  // by seq

@@ -62,7 +62,11 @@ void HandleTable::add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer) {
   separate_names(*handle);
   handle->receipts = std::make_shared<ReceiptBook>(
       common_.id, common_.incarnation,
-      [delivery = common_.delivery](std::function<void()> task) { delivery->post(std::move(task)); });
+      [delivery = common_.delivery](std::function<void()> task) { delivery->post(std::move(task)); },
+      [waker = common_.waker, clock = common_.clock, &core = core_, tag] {
+        waker->post(
+            [clock, &core, tag] { core.await_receipts(clock->now(), tag, core.last_published(tag)); });
+      });
   entries_[tag].handle = std::move(handle);
 }
 
@@ -210,7 +214,10 @@ std::uint64_t HandleTable::unacknowledged_events() const {
 }
 
 void HandleTable::close_outboxes() {
-  for (const auto& [tag, entry] : entries_) entry.handle->outbox->close();
+  for (const auto& [tag, entry] : entries_) {
+    entry.handle->outbox->close();
+    core_.await_receipts(common_.clock->now(), tag, Seq{UINT64_MAX});
+  }
 }
 
 void HandleTable::close() {

@@ -111,7 +111,11 @@ void PublishPump::publish_batches(Time now, TopicTag tag, bool paced) {
   for (Outbox::Batch& batch : batches_) {
     const std::uint16_t count = batch.count;
     const Seq last{batch.first.raw() + count - 1};
-    if (reliable) (total ? common_.timings.ordered : common_.timings.stored).on_sent(now, tag, last, count);
+    const bool is_awaited = reliable && handle->replicas == 0 && handle->receipts->expects_wait(batch.first);
+    if (is_awaited) core_.await_receipts(now, tag, last);
+    // Members delay a receipt for which nobody waits, so its time would say nothing about them.
+    if (is_awaited || (reliable && handle->replicas > 0))
+      (total ? common_.timings.ordered : common_.timings.stored).on_sent(now, tag, last, count);
     const bool published = core_.publish(now, tag, batch.builder, batch.first);
     common_.outboxes->release(batch.reserved);
     if (published && paced) pacer_.on_published(now, tag, last, batch.reserved);

@@ -423,6 +423,11 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     }
     case Kind::taken: return on_taken<wire::Taken>(f);
     case Kind::taken_runs: return on_taken<wire::TakenRuns>(f);
+    case Kind::taken_ask: {
+      wire::TakenAsk m;
+      if (peer_.decode(f.from, f.in, f.fields, m)) peer_.casts.on_asked(f.from.id, m.upto, peer_.fx);
+      return;
+    }
     case Kind::vouch: return on_vouch(f);
     case Kind::reconcile: return to<wire::Reconcile>(anti_entropy_, f);
     case Kind::mesh: return to_multicast<wire::Mesh>(f);

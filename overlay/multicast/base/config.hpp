@@ -28,6 +28,10 @@ struct MulticastConfig {
   Duration taken_flow =
       std::chrono::milliseconds{50};  // ... in a flow so late: nobody waits for the next ...
   std::uint32_t taken_every = 64;     // ... and at most so many CASTs behind
+  // A patient CAST is acknowledged so late, which is before the silence of its link would cause a PING. A
+  // link has few of them, because their batches stay in memory and count as its backlog.
+  Duration taken_patient = std::chrono::milliseconds{850};
+  std::size_t patient_casts_max = 16, patient_bytes_max = std::size_t{16} << 10;
   // A part that still waits here, among so many bytes on all links together, is not taken over so long.
   std::size_t held_up_bytes = std::size_t{256} << 10;
   Duration held_up_max = std::chrono::seconds{2};

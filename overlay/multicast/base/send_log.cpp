@@ -2,6 +2,7 @@
 #include "overlay/multicast/base/send_log.hpp"
 
 #include "overlay/multicast/base/mutants.hpp"
+#include "overlay/wire/event_messages.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -20,6 +21,13 @@ void SendLog::append(Time now, SeqRange events) {
   entries_.push_back({events, now});
   while (entries_.size() > send_log_max) entries_.pop_front();
 }
+
+bool SendLog::await_receipts(Seq upto) {
+  if (context_.replicas || upto <= awaited_upto_) return false;
+  return std::exchange(awaited_upto_, upto) < sent_upto_;
+}
+
+std::uint8_t SendLog::cast_flags(Seq first) const { return first <= awaited_upto_ ? wire::cast_awaited : 0; }
 
 void SendLog::split(std::span<const SeqRange> runs) {
   std::size_t at = lower_bound(runs.front().first);

@@ -29,6 +29,12 @@ class SendLog {
   void split(std::span<const SeqRange> runs);
   [[nodiscard]] const Ring<Entry>& entries() const { return entries_; }
 
+  // A program waits for the receipts up to this event, which need not be published yet. True: some of those
+  // batches have left without saying so.
+  [[nodiscard]] bool await_receipts(Seq upto);
+  // The flags of the CASTs that this peer sends for its batch.
+  [[nodiscard]] std::uint8_t cast_flags(Seq first) const;
+
   [[nodiscard]] Seq sent_upto() const { return sent_upto_; }
   void set_sent_upto(Seq seq) { sent_upto_ = seq; }
 
@@ -57,6 +63,7 @@ class SendLog {
   const MulticastContext& context_;
   Ring<Entry> entries_;
   Seq sent_upto_{};
+  Seq awaited_upto_{};
 };
 
 }  // namespace boato

@@ -65,7 +65,7 @@ void BatchSender::send_pending(Time now, Effects& fx) {
     voucher_.hear(now, cached.stream, cached.last);
     if (alone) router_.on_published_alone(cached.last);
     if (!alone && selective_.send(now, cached, fx)) return true;
-    send_unfiltered(now, cached.bytes, fx);
+    send_unfiltered(now, cached, fx);
     retransmitter_.complete_if_no_leaf_matches(cached.bytes, fx);
     return true;
   });
@@ -98,11 +98,14 @@ void BatchSender::reroute(Time now, Duty duty, Effects& fx) {
 
 // In a centralised topic each voter gets its own copy, because a receipt waits for a quorum of them. A voter
 // that misses its copy is pushed the batch later (replica/settling.hpp).
-void BatchSender::send_unfiltered(Time now, const EventRef& bytes, Effects& fx) {
-  if (!context_.centralised || BOATO_MUTANT(mutant::central_publisher_sends_to_all))
-    return caster_.forward(now, make_duty(context_, bytes), context_.self.id, fx);
+void BatchSender::send_unfiltered(Time now, const CachedBatch& cached, Effects& fx) {
+  if (!context_.centralised || BOATO_MUTANT(mutant::central_publisher_sends_to_all)) {
+    Duty duty = make_duty(context_, cached.bytes);
+    duty.flags = log_.cast_flags(cached.first);
+    return caster_.forward(now, duty, context_.self.id, fx);
+  }
   for (const PeerId& voter : context_.replicas->voters())
-    caster_.forward(now, make_duty_for(context_, bytes, ring_place(voter)), context_.self.id, fx);
+    caster_.forward(now, make_duty_for(context_, cached.bytes, ring_place(voter)), context_.self.id, fx);
 }
 
 }  // namespace boato

@@ -40,7 +40,7 @@ class BatchSender {
   void reroute(Time now, Duty duty, Effects& fx);
 
  private:
-  void send_unfiltered(Time now, const EventRef& bytes, Effects& fx);
+  void send_unfiltered(Time now, const CachedBatch& cached, Effects& fx);
 
   const MulticastContext& context_;
   const Participation& participation_;

@@ -121,10 +121,10 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
       send_to_matching_member(now, entry.events, cached->bytes, fx);
     } else {
       const std::uint64_t place = linked[rng_.below(linked.size())].place;
-      caster_.forward(now,
-                      context_.has_sponsor() ? make_duty(context_, cached->bytes)
-                                             : make_duty_for(context_, cached->bytes, place),
-                      context_.self.id, fx);
+      Duty duty = context_.has_sponsor() ? make_duty(context_, cached->bytes)
+                                         : make_duty_for(context_, cached->bytes, place);
+      duty.flags = log_.cast_flags(cached->first);
+      caster_.forward(now, duty, context_.self.id, fx);
     }
   }
 }

@@ -29,7 +29,8 @@ bool SelectiveSender::send(Time now, const CachedBatch& cached, Effects& fx) {
   voucher_.hear(now, cached.stream, cached.last);
 
   const wire::BatchView batch = wire::view_of(cached.bytes.bytes());
-  const Duty duty = make_duty(context_, cached.bytes);
+  Duty duty = make_duty(context_, cached.bytes);
+  duty.flags = log_.cast_flags(cached.first);
   const std::span<const Recipient> list = portions->front().members;
   const wire::Target target = context_.basic() && wire::begins_for_some(cached.bytes.bytes())
                                   ? target_of_batch(batch)
@@ -55,7 +56,8 @@ void SelectiveSender::send_divided(Time now, const wire::BatchView& batch, const
   log_.split(runs_);
   for (const Chooser::Portion& run : portions.subspan(1)) {
     if (!run.members.empty()) {
-      const Duty duty = make_duty(context_, signatures_.slice(batch, whole.batch, run.events));
+      Duty duty = make_duty(context_, signatures_.slice(batch, whole.batch, run.events));
+      duty.flags = whole.flags;
       courier_.bring(now, run.members, duty, context_.self.id, fx);
     } else if (want_all.empty()) {
       log_.complete_unwanted(run.events, fx);

@@ -18,7 +18,7 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::Cast& c
                              bool flood, Effects& fx) {
   const bool has_duty = (cast.flags & wire::cast_no_duty) == 0 &&
                         members_in(context_.receivers(), {cast.lo, cast.hi}).size() > 1;
-  acknowledge(now, from, cast.number, bytes, has_duty, fx);
+  acknowledge(now, from, cast.number, cast.flags, bytes, has_duty, fx);
   if (cast.except.size() % 8 != 0 || cast.except.size() > 8 * wire::except_max) {
     refuse_malformed(context_, from, fx);
     return nullptr;
@@ -46,8 +46,8 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::CastTo&
   const auto is_other = [own = name_of(context_.own_place())](const Recipient& entry) {
     return entry.name != own;
   };
-  acknowledge(now, from, cast.number, bytes, is_well_formed && std::ranges::any_of(recipients_, is_other),
-              fx);
+  acknowledge(now, from, cast.number, cast.flags, bytes,
+              is_well_formed && std::ranges::any_of(recipients_, is_other), fx);
   if (!is_well_formed) {
     refuse_malformed(context_, from, fx);
     return nullptr;
@@ -133,8 +133,8 @@ CastRelay::Outcome CastRelay::receive(Time now, const LinkInfo& from, const Even
   return outcome;
 }
 
-void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, const EventRef& bytes,
-                            bool has_duty, Effects& fx) {
+void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, std::uint8_t flags,
+                            const EventRef& bytes, bool has_duty, Effects& fx) {
   fx.count(Counter::casts_received);
   // A placeholder cannot be forwarded, and a publisher outside the roster needs a member that forwards.
   const auto header = wire::parse_header(bytes.bytes());
@@ -145,7 +145,7 @@ void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, 
       is_dead_end_for(context_, from, now))
     ledger_.declined(from.id, cast, fx);
   else
-    ledger_.received(now, from.id, cast, fx);
+    ledger_.received(now, from.id, cast, fx, flags);
 }
 
 // A publisher counts TAKEN as a stored copy. A batch that this member does not keep is reported as missing.

@@ -4,6 +4,7 @@
 #include "overlay/base/mutant.hpp"
 #include "overlay/multicast/base/bulk.hpp"
 #include "overlay/wire/batch.hpp"
+#include "overlay/wire/records.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -49,6 +50,7 @@ void CastLedger::on_link_down(LinkId link, std::vector<Duty>& lost) {
     Duty duty = line->take();
     if (!given) lost.push_back(std::move(duty));
   }
+  set_patient(*line, false);
   const auto at = line - lines_.data();
   lines_.erase(lines_.begin() + at);
   links_.erase(links_.begin() + at);
@@ -88,6 +90,42 @@ std::uint64_t CastLedger::next_number(LinkId link) const {
   return line ? line->sent + 1 : 0;
 }
 
+bool CastLedger::allows_patience(const Line& line, const LinkInfo& link, const Duty& duty) const {
+  if (!duty.is_last_hop || (duty.flags & (wire::cast_awaited | wire::cast_takeover)) != 0 ||
+      (link.flags & wire::flag_patient) == 0 || link.backlog > 0)
+    return false;
+  const std::uint64_t untaken =
+      line.waiting.empty() ? 0
+                           : line.bytes_sent - line.waiting[0].bytes_upto + line.waiting[0].duty.batch.size();
+  return line.waiting.size() < config_.patient_casts_max &&
+         untaken + duty.batch.size() <= config_.patient_bytes_max;
+}
+
+std::uint8_t CastLedger::flags_for(const LinkInfo& link, const Duty& duty) const {
+  const Line* line = find(link.id);
+  return line && allows_patience(*line, link, duty) ? duty.flags | wire::cast_patient : duty.flags;
+}
+
+// The patient CASTs of a line are its newest ones.
+void CastLedger::end_patience(Time now, Line& line) const {
+  for (std::size_t i = line.waiting.size(); i-- > 0 && std::exchange(line.waiting[i].is_patient, false);) {
+    Waiting& cast = line.waiting[i];
+    cast.due = std::min(cast.due, now + (cast.due - cast.since) - config_.taken_patient);
+  }
+}
+
+void CastLedger::ask_for_taken(Time now, TopicTag topic, Effects& fx) {
+  for (Line& line : lines_) {
+    bool has_topic = false;
+    for (std::size_t i = line.waiting.size(); i-- > 0 && line.waiting[i].is_patient;)
+      has_topic = has_topic || line.waiting[i].duty.topic == topic;
+    if (!has_topic) continue;
+    fx.send(line.link, Flow::control, wire::TakenAsk{line.sent});
+    end_patience(now, line);
+    plan(line);
+  }
+}
+
 void CastLedger::sent(Time now, const LinkInfo& link, Duty duty) {
   Line* line = find(link.id);
   BOATO_CHECK(line != nullptr);
@@ -96,9 +134,12 @@ void CastLedger::sent(Time now, const LinkInfo& link, Duty duty) {
       : link.rtt == Duration{0}  // not measured yet
           ? config_.taken_max
           : std::clamp(2 * link.rtt + std::chrono::milliseconds{40}, config_.taken_min, config_.taken_max);
+  const bool is_patient = allows_patience(*line, link, duty);
+  if (!is_patient) end_patience(now, *line);
   line->bytes_sent += duty.batch.size();
   const Duration leaving = BOATO_MUTANT(213) ? Duration{0} : time_to_hand_on(config_, duty.batch.size());
-  line->waiting.push_back({++line->sent, line->bytes_sent, now + wait + leaving, now, std::move(duty)});
+  const Time due = now + wait + leaving + (is_patient ? config_.taken_patient : Duration{0});
+  line->waiting.push_back({++line->sent, line->bytes_sent, due, now, std::move(duty), is_patient});
   plan(*line);
 }
 
@@ -172,15 +213,43 @@ void CastLedger::on_lag_ended(LinkId link) {
   while (line && line->late > 0) static_cast<void>(line->take());
 }
 
-void CastLedger::received(Time now, LinkId link, std::uint64_t number, Effects& fx) {
+void CastLedger::received(Time now, LinkId link, std::uint64_t number, Effects& fx, std::uint8_t flags) {
   Line* line = find(link);
   if (!line || !line->arrivals.expects(number)) return;
   line->arrivals.add(number);
   ++line->untold;
   if (BOATO_MUTANT(200)) return;  // never says TAKEN: every part is taken over
-  if (line->tell_at == never) line->tell_at = now + (line->flows ? config_.taken_flow : config_.taken_after);
-  if (line->untold >= config_.taken_every || line->arrivals.is_full()) tell(*line, fx);
+  // A hole may be a CAST that a full queue has dropped, and its part needs another child.
+  const bool is_next = std::exchange(line->last_received, number) + 1 == number;
+  const bool is_patient = is_next && (flags & wire::cast_patient) != 0;
+  set_patient(*line, is_patient && (line->is_patient || line->tell_at == never));
+  const Duration usual = line->flows ? config_.taken_flow : config_.taken_after;
+  line->tell_at = std::min(line->tell_at, now + (is_patient ? config_.taken_patient : usual));
+  const bool is_awaited = (flags & wire::cast_awaited) != 0 || number <= line->asked_upto;
+  if (is_awaited || line->untold >= config_.taken_every || line->arrivals.is_full()) tell(*line, fx);
   plan(*line);
+}
+
+void CastLedger::on_asked(LinkId link, std::uint64_t upto, Effects& fx) {
+  Line* line = find(link);
+  if (!line) return;
+  line->asked_upto = upto;
+  if (line->tell_at != never) tell(*line, fx);
+  plan(*line);
+}
+
+void CastLedger::set_patient(Line& line, bool is_patient) {
+  if (std::exchange(line.is_patient, is_patient) == is_patient) return;
+  patient_lines_ = is_patient ? patient_lines_ + 1 : patient_lines_ - 1;
+}
+
+void CastLedger::tell_with_other_frames(Effects& fx) {
+  for (std::size_t i = 0, sends = fx.sends().size(); i < sends && patient_lines_ > 0; ++i) {
+    Line* line = find(fx.sends()[i].link);
+    if (!line || !line->is_patient) continue;
+    tell(*line, fx);
+    plan(*line);
+  }
 }
 
 void CastLedger::declined(LinkId link, std::uint64_t number, Effects& fx) {
@@ -194,6 +263,7 @@ void CastLedger::tell(Line& line, Effects& fx, std::uint64_t declined) {
   line.flows = line.untold > 1;
   line.untold = 0;
   line.tell_at = never;
+  set_patient(line, false);
   line.arrivals.acknowledge(line.link, declined, fx);
 }
 
@@ -256,6 +326,7 @@ std::size_t CastLedger::outstanding() const {
 
 void CastLedger::check_invariants() const {
   BOATO_CHECK(next_ == earliest());
+  BOATO_CHECK(std::cmp_equal(patient_lines_, std::ranges::count_if(lines_, &Line::is_patient)));
   for (std::size_t i = 0; i < lines_.size(); ++i) {
     const Line& line = lines_[i];
     BOATO_CHECK(i == 0 || lines_[i - 1].link < line.link);

@@ -53,6 +53,7 @@ struct Duty {
   bool in_person = false;    // its only recipient is to take it itself, from us
   wire::Site site = 0;       // of the members in the interval, if the flags have wire::cast_in_site
   bool is_for_leaf = false;  // No other member can take it over.
+  bool is_last_hop = false;  // The child has nobody to forward it to, so no takeover is urgent.
 };
 
 // A duty that nobody has taken in time, and who should have.
@@ -80,6 +81,8 @@ class CastLedger {
   [[nodiscard]] bool open(LinkId link) const;
   // The number that the next frame carries; sent() or sent_without_duty() follows.
   [[nodiscard]] std::uint64_t next_number(LinkId link) const;
+  // The flags of the frame that carries the duty. Call it just before sent().
+  [[nodiscard]] std::uint8_t flags_for(const LinkInfo& link, const Duty& duty) const;
   void sent(Time now, const LinkInfo& link, Duty duty);
   // This event of the batch was sent on the link, with others or alone, and it is not yet time that it was
   // taken.
@@ -87,7 +90,12 @@ class CastLedger {
                                bool even_overdue = false) const;
   // A frame without a part: the other end counts it all the same.
   void sent_without_duty(LinkId link);
-  void received(Time now, LinkId link, std::uint64_t number, Effects& fx);
+  // A program has begun to wait for the receipts of patient CASTs of this topic.
+  void ask_for_taken(Time now, TopicTag topic, Effects& fx);
+  void received(Time now, LinkId link, std::uint64_t number, Effects& fx, std::uint8_t flags = 0);
+  void on_asked(LinkId link, std::uint64_t upto, Effects& fx);
+  // Adds the patient TAKENs of the links on which `fx` sends something anyway.
+  void tell_with_other_frames(Effects& fx);
   // Instead of received(): the CAST was dropped here. The sender is told at once that it is missing.
   void declined(LinkId link, std::uint64_t number, Effects& fx);
   // emit(Duty&&) for each duty that the link has taken; those that did not arrive, and were not given to
@@ -120,14 +128,17 @@ class CastLedger {
     std::uint64_t bytes_upto = 0;  // sent on the link with this one
     Time due{}, since{};
     Duty duty;
+    bool is_patient = false;
   };
   struct Line {
     LinkId link;
     CastArrivals arrivals{false};
     std::uint64_t sent = 0, bytes_sent = 0;
     std::uint32_t untold = 0;  // received since the last TAKEN
+    std::uint64_t last_received = 0, asked_upto = 0;
     Time tell_at = never;
-    bool flows = false;  // the last TAKEN covered several CASTs
+    bool is_patient = false;  // All untold CASTs are patient.
+    bool flows = false;       // the last TAKEN covered several CASTs
     Ring<Waiting> waiting;
     std::size_t late = 0;  // so many at the front were given to others already; a late TAKEN still counts
     [[nodiscard]] Time due() const {
@@ -148,7 +159,11 @@ class CastLedger {
   void settle(Line& line, std::vector<Duty>& lost);
   Line* find(LinkId link);
   [[nodiscard]] const Line* find(LinkId link) const;
-  static void tell(Line& line, Effects& fx, std::uint64_t declined = 0);
+  void tell(Line& line, Effects& fx, std::uint64_t declined = 0);
+  void set_patient(Line& line, bool is_patient);
+  [[nodiscard]] bool allows_patience(const Line& line, const LinkInfo& link, const Duty& duty) const;
+  // The other end is about to acknowledge all CASTs, so the patient ones become due like new ones.
+  void end_patience(Time now, Line& line) const;
   // Whether the first duty that is not late waits at this end with much else.
   [[nodiscard]] bool held_up(Time now, const Line& line, const LinkTable& links) const;
   [[nodiscard]] Time earliest() const;
@@ -159,6 +174,7 @@ class CastLedger {
   std::vector<LinkId> links_;
   std::vector<Time> due_;
   Time next_ = never;
+  std::size_t patient_lines_ = 0;
   std::vector<Fate> fates_;  // of the first duties of a line
   std::vector<Duty> taken_;
 };

@@ -67,6 +67,7 @@ void Caster::forward(Time now, const Duty& duty, const PeerId& publisher, Effect
     Duty piece = duty;
     piece.interval = part.interval;
     piece.takeovers = 0;
+    piece.is_last_hop = todo == 1;
     piece.except = Excepted{};
     for (std::uint64_t place : duty.except.places())
       if (part.interval.holds(place)) piece.except.add(place);
@@ -82,6 +83,7 @@ void Caster::forward_to_sites(Time now, Duty duty, const PeerId& publisher, Effe
   const auto lacks_it = [&](const RingMember& m) { return m.place != source && !duty.except.holds(m.place); };
   duty.flags |= wire::cast_in_site;
   duty.takeovers = 0;
+  duty.is_last_hop = false;
   for (const auto& [site, members] : context_.sites().all()) {
     duty.site = site;
     if (site == context_.sites().own())
@@ -177,6 +179,7 @@ void Caster::give(Time now, const Choice& choice, Duty part, const PeerId& publi
     send(now, *choice.link, std::move(part), fx);
   } else if (choice.member && pending_.size() < context_.config.pending_max) {
     fx.dial(dial_member(*choice.member, true));
+    part.is_last_hop = false;  // A program may begin to wait for the receipt meanwhile.
     pending_.push_back({choice.member->id, now + dial_timeout, publisher, std::move(part)});
   } else {
     fx.count(Counter::casts_undeliverable);  // the mesh will find them
@@ -194,7 +197,7 @@ void Caster::send(Time now, const LinkInfo& link, Duty part, Effects& fx) {
                   part.interval.lo,
                   part.interval.hi,
                   except.written(),
-                  part.flags,
+                  ledger_.flags_for(link, part),
                   part.hops,
                   ledger_.next_number(link.id)};
   fx.send(link.id, context_.reliable ? Flow::reliable : Flow::unreliable, cast, part.batch);

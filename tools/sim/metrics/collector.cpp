@@ -101,6 +101,7 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::roster_gather: return "roster_gather";
     case Kind::roster_want: return "roster_want";
     case Kind::cast: return "cast";
+    case Kind::taken_ask:
     case Kind::taken_runs:
     case Kind::taken: return "taken";
     case Kind::leaf_hello: return "leaf_hello";

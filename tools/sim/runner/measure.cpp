@@ -62,8 +62,9 @@ void Run::measure_spread(Figures& f) {
 
   using wire::Kind;
   const Traffic since = collector.traffic() - at_first_publish_;
-  const std::uint64_t notices = bytes_of(since, {Kind::have, Kind::taken, Kind::taken_runs, Kind::pull,
-                                                 Kind::have_not, Kind::reconcile, Kind::frontiers});
+  const std::uint64_t notices =
+      bytes_of(since, {Kind::have, Kind::taken, Kind::taken_runs, Kind::taken_ask, Kind::pull, Kind::have_not,
+                       Kind::reconcile, Kind::frontiers});
   f.set("notice_bytes",
         over(static_cast<double>(notices), static_cast<double>(w.checkers().ghost().deliveries())));
 
