@@ -31,10 +31,47 @@ TEST(Multicast, AMemberWhoseCopyWasLostPullsIt) {
   };
 
   lab.publish(0, tag, "lost");
-  lab.pass(seconds{1});
+  lab.pass(seconds{2});
 
   EXPECT_EQ(times(lab.at(3), "lost"), 1U);
   EXPECT_GE(lab.at(3).counts[Counter::events_pulled], 1U);
+}
+
+TEST(Multicast, AStreamThatFlowsCostsFewOtherFrames) {
+  Lab lab{9};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.pass(seconds{90});
+  lab.sent.clear();
+
+  for (int i = 0; i < 300; ++i) {
+    lab.publish(0, tag, "x");
+    lab.pass(milliseconds{100});
+  }
+
+  ASSERT_EQ(lab.sent[wire::Kind::cast], 2400U);
+  EXPECT_LE(lab.sent[wire::Kind::taken] + lab.sent[wire::Kind::taken_runs], 2400U / 7);
+  EXPECT_LE(lab.sent[wire::Kind::have], 2400U / 10);
+}
+
+TEST(Multicast, AStreamThatFlowsDoesNotHideTheLostLastEventOfAnother) {
+  Lab lab{4};
+  const TopicTag tag = lab.all_subscribe(0);
+  lab.open(1, Use::publish);
+  lab.pass(seconds{30});
+  lab.drop = [](const Lab::Packet& packet, wire::Kind kind) {
+    return kind == wire::Kind::cast && packet.to == 3;
+  };
+  lab.publish(1, tag, "lost");
+  lab.pass(milliseconds{50});
+  lab.drop = nullptr;
+  lab.kill(1, false);
+
+  for (int i = 0; i < 19; ++i) {
+    lab.publish(0, tag, "x");
+    lab.pass(milliseconds{100});
+  }
+
+  EXPECT_EQ(times(lab.at(3), "lost"), 1U);
 }
 
 TEST(Multicast, AMemberThatUnsubscribesStopsAskingForWhatItHasMissed) {

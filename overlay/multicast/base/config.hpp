@@ -60,11 +60,10 @@ struct MulticastConfig {
   // Frontiers are told so long after a change: in a topic where something had to be repaired lately, ...
   Duration have_after = std::chrono::milliseconds{20};
   Duration have_hurry = std::chrono::seconds{10};
-  // ... and in a calm one when no event came for have_pause + [0, have_pause_spread], or once in have_flow.
-  // Where have_enough neighbours have it, the others are told after have_late.
-  Duration have_pause = std::chrono::milliseconds{80};
+  // ... and in a calm one when their stream has paused for have_pause + [0, have_pause_spread], which a
+  // publisher of one event a second never does. Flowing streams and further neighbours wait for have_late.
+  Duration have_pause = std::chrono::milliseconds{1100};
   Duration have_pause_spread = std::chrono::milliseconds{320};
-  Duration have_flow = std::chrono::seconds{1};
   Duration have_late = std::chrono::seconds{5};
   std::size_t have_enough = 3;
   std::size_t have_tell = 2;                                 // neighbours told in one such round

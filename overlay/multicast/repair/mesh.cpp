@@ -204,6 +204,16 @@ void Mesh::flush(Time now, Round round, Effects& fx) {
   std::array<std::byte, have_bytes_max> room;
   const std::uint64_t since = round == Round::full ? flushed_full_ : flushed_;
   bool put_off = false;
+  // The streams come newest first, so those above this version still flow.
+  std::uint64_t paused = context_.streams.version();
+  Time oldest_flow = never;
+  if (round == Round::polite)
+    context_.streams.each_changed(since, [&](StreamIndex index, const Stream&) {
+      if (pace_.has_paused(now, context_.streams.last_change(index))) return false;
+      oldest_flow = context_.streams.last_change(index);
+      paused = context_.streams.version(index) - 1;
+      return true;
+    });
   // A polite round speaks to some neighbours, from another one on each time; all of them do the same.
   const std::size_t told_most = round == Round::polite ? context_.config.have_tell : neighbours_.size();
   const std::size_t from = neighbours_.empty() ? 0 : rng_.below(neighbours_.size());
@@ -226,7 +236,8 @@ void Mesh::flush(Time now, Round round, Effects& fx) {
     };
     context_.streams.each_changed(since, [&](StreamIndex index, const Stream& s) {
       const Seq known = n.known.size() > index.raw() ? n.known[index.raw()] : Seq{};
-      if (known >= s.highest() || gets_news(n.link, s)) return true;
+      if (known >= s.highest() || context_.streams.version(index) > paused || gets_news(n.link, s))
+        return true;
       if (told >= told_most ||
           (round == Round::polite && knowing(index, s.highest()) >= context_.config.have_enough)) {
         put_off = true;
@@ -241,8 +252,9 @@ void Mesh::flush(Time now, Round round, Effects& fx) {
     told += writer.empty() ? 0 : 1;
     send();
   }
-  flushed_ = context_.streams.version();
+  flushed_ = paused;
   pace_.flushed();
+  if (oldest_flow != never) return pace_.await_pause(now, oldest_flow);
   if (put_off) return pace_.put_off(now);
   if (round == Round::polite && flushed_full_ < since) return;  // an earlier round still owes something
   flushed_full_ = flushed_;
@@ -340,6 +352,11 @@ bool Mesh::satisfied(std::size_t aim) const {
 }
 
 void Mesh::on_deadline(Time now, Effects& fx) {
+  // Neighbours would pull the events over the thin link that is still sending them to others.
+  const auto carries = [&](const LinkInfo& link) { return link.transfer.sent.has(context_.tag); };
+  if (pace_.next_deadline() <= now && !pace_.hurries(now) &&
+      std::ranges::any_of(context_.links.all(), carries))
+    pace_.postpone(now);
   if (pace_.late_due(now) || (pace_.due(now) && pace_.hurries(now)))
     flush(now, Round::full, fx);
   else if (pace_.due(now))
