@@ -279,6 +279,7 @@ if(BOATO_BUILD_TESTS)
     host/state_comparison_test.cpp
     host/strangers_test.cpp
     host/subscription_test.cpp
+    host/tick_pace_test.cpp
     host/topic_test.cpp
     host/units_test.cpp
     LINK boato_host PkgConfig::uv

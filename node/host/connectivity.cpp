@@ -108,6 +108,12 @@ void Connectivity::check_limits(TightLimits& limits) const {
   limits.check("leaves (limits.leaves_max)", leaves, parts_.settings.leaf_links_max);
 }
 
+// The ticks poll the discovery sockets, and the name lookups of a peer that seeks its seeds.
+bool Connectivity::needs_frequent_ticks() const {
+  return network_->is_restless() || discovery_ ||
+         (core_.membership().active().empty() && !parts_.settings.join.empty());
+}
+
 bool Connectivity::has_joined(Time now) const {
   return !core_.membership().active().empty() || core_.membership().is_last_node() ||
          (parts_.settings.join.empty() && core_.joined() && now >= discovering_until_);

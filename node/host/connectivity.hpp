@@ -25,6 +25,7 @@ class Connectivity final : public NetworkPort {
   void start_address_check(Time now);
   void check_limits(TightLimits& limits) const;
   [[nodiscard]] bool has_joined(Time now) const;
+  [[nodiscard]] bool needs_frequent_ticks() const;
 
   void send(Time now, LinkId link, Flow flow, Bytes envelope, EventRef body) override {
     network_->send(now, link, flow, envelope, std::move(body));

@@ -17,8 +17,6 @@ namespace boato {
 
 namespace {
 
-constexpr Duration tick_interval = std::chrono::milliseconds{100};
-
 Key32 entropy() {
   Key32 key;
   randombytes_buf(key.data(), key.size());
@@ -96,8 +94,8 @@ Result<void> Host::start() {
   engine.connect(*connectivity_, *persistence_, *observers_);
   if (auto opened = connectivity_->open(now(), *remembers_peers); !opened) return opened;
 
-  timer_ = loop_->after(tick_interval, [] {});  // it only causes a turn
-  tick_timer_ = loop_->every(tick_interval, [this] { tick(); });
+  // The timer only causes a turn. It counts whole milliseconds, so it may fire just before its time.
+  timer_ = loop_->after(TickPace::brisk_interval, [this] { armed_ = never; });
   loop_->start([this] { run(); });
   return {};
 }
@@ -123,9 +121,12 @@ void Host::run() {
 
 void Host::turn() {
   if (engine_->has_closed()) return;
-  own_.follow_wall_clock(monotonic_now());
+  const Time time = monotonic_now();
+  own_.follow_wall_clock(time);
+  if (ticks_.is_due(time)) tick(engine_->read_clock());
   if (engine_->turn()) engine_->turn();
   note_joined();
+  if (needs_frequent_ticks()) ticks_.stir(now());
   arm();
 }
 
@@ -138,14 +139,20 @@ Result<void> Host::set_attribute(const Attribute& attribute) {
 
 void Host::arm() {
   if (engine_->has_closed()) return;
-  const Time due = engine_->next_deadline();
+  const Time due = std::min(engine_->next_deadline(), ticks_.next_deadline());
   if (armed_ <= due && armed_ > now()) return;  // a timer that comes too early costs one empty turn
   armed_ = due;
-  if (due != never) Loop::restart(timer_, due - now());
+  Loop::restart(timer_, due - now());
 }
 
-void Host::tick() {
-  const Time time = engine_->read_clock();
+// An unfinished opening has no deadline of its own, and looks at its timers in every turn.
+bool Host::needs_frequent_ticks() {
+  return connectivity_->needs_frequent_ticks() || engine_->topics().is_opening() ||
+         inspector().has_surveys() || engine_->is_closing();
+}
+
+void Host::tick(Time time) {
+  ticks_.on_tick(time);
   connectivity_->network().tick(time);
   persistence_->tick(time);
   if (!engine_->is_closing()) {
@@ -191,7 +198,6 @@ void Host::end() {
   records_.reset();
 
   timer_.reset();
-  tick_timer_.reset();
   loop_->close();
   join_gate_.end();
 }

@@ -7,6 +7,7 @@
 #include <boato/peer.hpp>
 
 #include "node/engine/engine.hpp"
+#include "node/host/base/tick_pace.hpp"
 #include "node/host/join_gate.hpp"
 #include "node/host/observers.hpp"
 #include "node/loop/loop.hpp"
@@ -52,14 +53,16 @@ class Host {
   void run();
   void turn();  // the end of what a callback began
   void arm();
-  void tick();
+  void tick(Time time);
+  [[nodiscard]] bool needs_frequent_ticks();
   void note_joined();
   void end();
 
   HostParts parts_;
   std::shared_ptr<HostCommon> common_;
   std::unique_ptr<Loop> loop_;
-  Loop::Handle timer_, tick_timer_;
+  Loop::Handle timer_;
+  TickPace ticks_;
   Time armed_ = never;
 
   OwnDescription own_;

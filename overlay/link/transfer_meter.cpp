@@ -16,6 +16,7 @@ constexpr Duration transfer_lingers = std::chrono::seconds{1};
 // This covers several retransmissions by TCP.
 constexpr Duration transfer_stalls_after = std::chrono::seconds{30};
 constexpr Duration transfer_delay_least = std::chrono::seconds{1}, repairs_linger = std::chrono::seconds{4};
+constexpr Duration transfer_sampled_every = std::chrono::milliseconds{100};
 constexpr Duration transfer_report_every = std::chrono::milliseconds{500};
 
 }  // namespace
@@ -58,10 +59,17 @@ void TransferMeter::on_received(Time now, Flow flow, Bytes frame) {
   if (flow == Flow::repair) repairs_until_ = now + repairs_linger;
 }
 
+bool TransferMeter::needs_samples(std::uint64_t sent) const {
+  return sent >= out_.bytes + transfer_bytes_least || marked_at_ < sampled_at_ || transfer_ != LinkTransfer{};
+}
+
 bool TransferMeter::on_sample(Time now, const Sample& sample) {
+  // The timed byte may have been confirmed at any moment since the last sample.
+  const Time outstanding_until = std::min(now, sampled_at_ + transfer_sampled_every);
   const Duration passed = now - std::exchange(sampled_at_, now);
   const LinkTransfer before = std::exchange(transfer_, {});
-  transfer_.is_delayed = sample.acknowledged > out_.bytes && marked_at_ < now - transfer_delay_least;
+  transfer_.is_delayed =
+      sample.acknowledged > out_.bytes && marked_at_ < outstanding_until - transfer_delay_least;
   if (sample.acknowledged >= mark_ || sample.outstanding == 0) {
     mark_ = sample.acknowledged + sample.outstanding;
     marked_at_ = sample.outstanding > 0 ? now : never;

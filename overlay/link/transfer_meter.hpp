@@ -28,8 +28,11 @@ class TransferMeter {
   void on_received(Time now, Flow flow, Bytes frame);
   [[nodiscard]] std::uint64_t acknowledged() const { return out_.bytes; }
 
-  // Call it about every 100 ms. True: the core must get transfer(), which is repeated while bytes arrive or
-  // are delayed.
+  // A transfer may be under way, or a byte has stayed outstanding across two samples. `sent` counts all
+  // bytes.
+  [[nodiscard]] bool needs_samples(std::uint64_t sent) const;
+  // Call it about every 100 ms while needs_samples(), and every second otherwise. True: the core must get
+  // transfer(), which is repeated while bytes arrive or are delayed.
   [[nodiscard]] bool on_sample(Time now, const Sample& sample);
   [[nodiscard]] const LinkTransfer& transfer() const { return transfer_; }
 

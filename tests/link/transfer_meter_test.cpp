@@ -27,6 +27,19 @@ class Transfers : public testing::Test {
   int reports_ = 0;
 };
 
+TEST_F(Transfers, ATrickleNeedsNoFrequentSamplesAndIsNotDelayed) {
+  for (int i = 0; i < 5; ++i) {
+    now_ += std::chrono::seconds{1};
+    pass(1, 300, 300);
+    EXPECT_FALSE(meter_.transfer().is_delayed);
+  }
+  pass(20, 0, 0);
+  EXPECT_FALSE(meter_.needs_samples(moved_ + 300));
+  EXPECT_TRUE(meter_.needs_samples(moved_ + 5000));
+  pass(2, 0, 300);
+  EXPECT_TRUE(meter_.needs_samples(moved_ + 300));
+}
+
 TEST_F(Transfers, ASlowOneNamesItsTopicsUntilItEnds) {
   meter_.on_sent(TopicTag{1});
   meter_.on_sent(TopicTag{2});

@@ -102,6 +102,7 @@ class LocalTopics {
   void wake() { dispatcher_.wake(); }
 
   // --- Shutdown
+  [[nodiscard]] bool is_opening() const { return opener_.has_pending(); }
   void close_outboxes() { handles_.close_outboxes(); }
   // The number of accepted events that are still in an outbox or that no other member has acknowledged.
   [[nodiscard]] std::uint64_t unsent_events() const {

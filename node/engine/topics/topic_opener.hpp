@@ -73,6 +73,7 @@ class TopicOpener {
   bool process_pending(Time now);
   // Fails all pending requests of publishers.
   void fail_all(const Error& error);
+  [[nodiscard]] bool has_pending() const { return !pending_.empty(); }
 
  private:
   // Exactly one of `request` and `feed` is set. A feed has no deadlines.

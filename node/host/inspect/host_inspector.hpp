@@ -49,6 +49,7 @@ class HostInspector {
   void collect_responses(Time now);
   // Repeats unanswered requests and completes the surveys that are finished or overdue.
   void on_tick(Time now);
+  [[nodiscard]] bool has_surveys() const { return !surveys_.empty(); }
   // Completes all surveys with the responses received so far.
   void close();
 

@@ -22,7 +22,8 @@ class Acceptor {
   // Binds and listens; the address with its real port. Errors: unreachable (in use, not ours).
   // `v6_only`: another listener takes IPv4 on this port.
   Result<Address> listen(const Address& address, bool v6_only);
-  void tick(Time now);  // a few times per second
+  void tick(Time now);  // a few times per second while is_resting()
+  [[nodiscard]] bool is_resting() const { return resting_; }
   void close() { listeners_.clear(); }
   [[nodiscard]] std::uint64_t exhausted() const { return exhausted_; }  // times without descriptors
 

@@ -104,6 +104,11 @@ std::size_t Connection::backlog() const {
   return link->queued_bytes(Flow::reliable) + link->queued_bytes(Flow::repair) + (rest.size() - rest_at);
 }
 
+bool Connection::is_restless() const {
+  return stage != Stage::up || paused || retire_at != never || !idle() || backlog_told != LinkBacklog{} ||
+         link->partial_bytes() > 0 || link->meter().needs_samples(link->counters().wire_bytes_out);
+}
+
 bool Connection::measure(Time now) {
   const std::uint64_t sealed = link->counters().wire_bytes_out;
   is_fast = sealed - std::exchange(sealed_at_tick, sealed) >= fast_bytes_per_tick;

@@ -88,6 +88,8 @@ struct Connection {
   Sent flush(std::span<std::byte> buffer);
   [[nodiscard]] bool idle() const { return rest.empty() && (!link || !link->wants_to_send()); }
   [[nodiscard]] std::size_t backlog() const;
+  // False: it carries at most a trickle, which one tick a second measures well enough.
+  [[nodiscard]] bool is_restless() const;
   // Feeds the meter. True: the core must get its result.
   [[nodiscard]] bool measure(Time now);
 };

@@ -71,6 +71,7 @@ Connection& Network::add(int fd, const Address& remote) {
   c->network = this;
   Connection& made = *c;
   connections_.push_back(std::move(c));
+  has_restless_link_ = true;
   if (!made.socket.open(parts_.loop, fd, &made, on_poll)) {
     ::close(fd);
     made.stage = Connection::Stage::gone;
@@ -133,6 +134,7 @@ void Network::on_poll(void* owner, int status, int events) {
     if ((events & UV_READABLE) != 0 && c.stage != Connection::Stage::gone) network.on_readable(now, c);
     if ((events & UV_WRITABLE) != 0 && c.stage != Connection::Stage::gone) network.mark(c);
   }
+  network.has_restless_link_ = network.has_restless_link_ || (!c.dirty && c.is_restless());
   network.parts_.after_read();
 }
 
@@ -356,6 +358,7 @@ void Network::flush(Time now) {
     Connection& c = *dirty_[i];
     c.dirty = false;
     if (c.stage != Connection::Stage::gone) flush_one(now, c);
+    has_restless_link_ = has_restless_link_ || c.is_restless();
   }
   dirty_.clear();
   if (!std::exchange(any_gone_, false)) return;

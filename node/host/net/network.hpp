@@ -79,6 +79,8 @@ class Network {
   // Writes what waits, and tells the core how much is left.
   void flush(Time now);
   void tick(Time now);
+  // Something is in progress that only frequent ticks can time or measure.
+  [[nodiscard]] bool is_restless() const;
 
   // --- the end
   void stop_accepting() { acceptor_.close(); }
@@ -170,6 +172,7 @@ class Network {
   std::size_t links_up_ = 0, leaf_links_ = 0;
   std::uint32_t last_id_ = 0;
   std::uint64_t last_dial_ = 0;
+  bool has_restless_link_ = false;  // at the last tick, or since then
   bool any_gone_ = false, has_met_other_host_ = false;
   NetworkCounts counts_;
 };

@@ -240,8 +240,14 @@ void Network::cut_from(Time now, const Address& local) {
       gone(now, *connections_[i], CloseReason::timeout, "this host's address has changed");
 }
 
+bool Network::is_restless() const {
+  return has_restless_link_ || !dials_.empty() || !checks_.empty() || acceptor_.is_resting() ||
+         parts_.core->address_checks().has_requests();
+}
+
 void Network::tick(Time now) {
   acceptor_.tick(now);
+  has_restless_link_ = false;
   const bool visits_all = now >= visit_all_at_;
   if (visits_all) visit_all_at_ = now + std::chrono::seconds{1};
   for (std::size_t i = 0; i < connections_.size(); ++i) {  // grows when a dial goes on to its next address
@@ -272,6 +278,7 @@ void Network::tick(Time now) {
                   c.link->meter().acknowledged() == c.link->counters().wire_bytes_out;
       if (c.backlog_told != LinkBacklog{}) mark(c);  // tells the core when a lagging link has caught up
     }
+    has_restless_link_ = has_restless_link_ || c.is_restless();
   }
   std::vector<std::uint64_t> slow;
   for (const auto& [id, each] : dials_)

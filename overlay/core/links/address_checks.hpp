@@ -38,6 +38,7 @@ class AddressChecks {
   void on(const LinkInfo& from, const wire::AddressCheck& message);
   // The host must pass each of them to answer().
   [[nodiscard]] std::vector<Request> take_requests() { return std::exchange(requests_, {}); }
+  [[nodiscard]] bool has_requests() const { return !requests_.empty(); }
   void answer(const Request& request, const wire::AddressList& reached);
 
  private:
