@@ -145,7 +145,7 @@ void Host::arm() {
   Loop::restart(timer_, due - now());
 }
 
-// An unfinished opening has no deadline of its own, and looks at its timers in every turn.
+// TopicOpener reports no deadline, so only regular turns let its waits time out.
 bool Host::needs_frequent_ticks() {
   return connectivity_->needs_frequent_ticks() || engine_->topics().is_opening() ||
          inspector().has_surveys() || engine_->is_closing();

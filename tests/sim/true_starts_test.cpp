@@ -95,12 +95,16 @@ TEST_F(TrueAnswers, ANewEventOpensNoOlderOnesInTheOrderNone) {
 
 // The subscriber, whether the topic has a total order, and whether the subscription is a new durable one.
 class OfflineReader : public TrueAnswers,
-                      public testing::WithParamInterface<std::tuple<Subscriber, bool, bool>> {};
+                      public testing::WithParamInterface<std::tuple<Subscriber, bool, bool>> {
+ protected:
+  std::uint32_t device_for(Subscriber subscriber) {
+    return subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+  }
+};
 
 TEST_P(OfflineReader, StartsNoEarlierThanItHasAsked) {
   const auto [subscriber, is_ordered, is_durable] = GetParam();
-  const std::uint32_t device =
-      subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+  const std::uint32_t device = device_for(subscriber);
   const auto topic = open(0, "t", is_ordered ? ordered : on_disk);
   subscribe(device, "t");
   publish(topic, "old", 3);
@@ -124,8 +128,7 @@ TEST_P(OfflineReader, StartsNoEarlierThanItHasAsked) {
 
 TEST_P(OfflineReader, GetsTheEventsSinceTheCallOrOneGap) {
   const auto [subscriber, is_ordered, is_durable] = GetParam();
-  const std::uint32_t device =
-      subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+  const std::uint32_t device = device_for(subscriber);
   const auto topic = open(0, "t", is_ordered ? ordered : on_disk);
   subscribe(device, "t");
   site.pass(seconds{5});
@@ -149,8 +152,7 @@ TEST_P(OfflineReader, GetsTheEventsSinceTheCallOrOneGap) {
 
 TEST_P(OfflineReader, WaitsForTheContractOfAnUnknownName) {
   const auto [subscriber, is_ordered, is_durable] = GetParam();
-  const std::uint32_t device =
-      subscriber == Subscriber::replica ? 2 : site.add_device(subscriber == Subscriber::leaf);
+  const std::uint32_t device = device_for(subscriber);
   restart_cut_off(device);
   site.pass(seconds{30});
   Contract contract = is_ordered ? ordered : on_disk;

@@ -100,9 +100,10 @@ class LocalTopics {
   }
   // Wakes the subscriptions that have received items.
   void wake() { dispatcher_.wake(); }
+  // A publisher or a subscription still waits for its topic.
+  [[nodiscard]] bool is_opening() const { return opener_.has_pending(); }
 
   // --- Shutdown
-  [[nodiscard]] bool is_opening() const { return opener_.has_pending(); }
   void close_outboxes() { handles_.close_outboxes(); }
   // The number of accepted events that are still in an outbox or that no other member has acknowledged.
   [[nodiscard]] std::uint64_t unsent_events() const {

@@ -16,8 +16,7 @@ class TickPace {
   static constexpr Duration calm_interval = std::chrono::seconds{1};
   static constexpr Duration brisk_for = std::chrono::seconds{1};
 
-  // Something needs frequent ticks. The first one follows after a whole interval, as if the host had ticked
-  // now.
+  // Something needs frequent ticks. They begin within brisk_interval, and go on for brisk_for.
   void stir(Time now) {
     if (now >= brisk_until_) due_ = std::min(due_, now + brisk_interval);
     brisk_until_ = now + brisk_for;

@@ -22,7 +22,8 @@ struct TopicMover::Snapshot {
     std::vector<CachedBatch> batches;  // of another peer's stream, up to the frontier
   };
   std::vector<Delivered> delivered;
-  std::vector<Tombstone> restored;    // other peers' streams, whose events a restore has copied
+  // The frontiers of other peers' streams, whose events a restore has copied.
+  std::vector<std::pair<StreamTag, Seq>> restored;
   Seq evicted;                        // own events up to here are no longer held
   std::vector<EventRef> own_batches;  // all own events after `evicted`
   Seq held_back{};                    // local subscribers have had the own events up to here
@@ -49,7 +50,7 @@ TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old, const Topi
     if (restarts || old.ordering) return;
     // The restored log has these events under new IDs, so it must not learn of the originals.
     if (old.replication && winner.is_restored() && stream.tag() != old.multicast.own_tag())
-      return snapshot.restored.push_back({stream.tag(), stream.frontier(), Incarnation{}});
+      return snapshot.restored.push_back({stream.tag(), stream.frontier()});
     snapshot.delivered.push_back({stream.tag(), key, stream.frontier(), {}});
     if (stream.tag() == old.multicast.own_tag() || stream.frontier() == Seq{}) return;
     peer_.cache.each(old.slot, index, {Seq{1}, stream.frontier()}, [&](const CachedBatch& batch) {
@@ -117,8 +118,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
 // Events that were delivered before the move are not delivered again. This is not possible where voters
 // decide, since every event then gets a sequence number.
 void TopicMover::resume_delivery(Time now, TopicState& topic, const Snapshot& snapshot) {
-  for (const Tombstone& stream : snapshot.restored)
-    topic.streams.add_tombstone({stream.tag, stream.frontier, stream.incarnation, now});
+  for (const auto& [tag, frontier] : snapshot.restored) topic.streams.add_tombstone({tag, frontier, {}, now});
   for (const auto& [tag, key, frontier, batches] : snapshot.delivered) {
     const bool own = key == StreamKey{peer_.self.id, peer_.self.incarnation};
     // Another peer's stream stays unnamed until it sends again. A history reader would otherwise wait for
