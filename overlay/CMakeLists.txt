@@ -306,6 +306,7 @@ target_sources(boato PRIVATE
   core/links/direct_messages.cpp
   core/links/identity_watch.cpp
   core/links/introductions.cpp
+  core/links/link_digests.cpp
   core/links/link_manager.cpp
   core/links/relay_driver.cpp
   core/links/stragglers.cpp

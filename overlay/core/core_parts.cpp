@@ -45,9 +45,10 @@ void CoreParts::prepare_effects() {
     sequencers.run(last_step_);
     finish_step(last_step_);
   }
-  peer.casts.tell_with_other_frames(peer.fx);
-  // The relays take the frames of relayed links, so the check comes first.
+  // The relays take the frames of relayed links, so all other work on frames comes first.
   for (;;) {
+    digests.collect(last_step_, peer.fx);
+    peer.casts.tell_with_other_frames(peer.fx);
     withhold_unreadable(last_step_, peer, topics);
     join_history_frames(peer);
     if (!relays.carry_out(last_step_)) break;
@@ -104,6 +105,7 @@ bool CoreParts::remove_link(Time now, LinkId link, CloseReason why) {
   if (!ending) return false;
   const LinkInfo ended = *ending;
   if (ended.leads_to_leaf()) sponsor.on_link_down(now, link, ended.peer);
+  digests.on_link_down(link, peer.fx);
   links.on_link_down(now, link, why);
   fleet.on_link_down(now, ended, why);
   return true;
@@ -120,7 +122,8 @@ Time CoreParts::next_deadline() const {
   return std::min({topics.next_deadline(), links.next_deadline(), peer.membership.next_deadline(),
                    peer.directory.next_deadline(), peer.reconciler.next_deadline(),
                    router.repairs().next_deadline(), peer.cache.next_deadline(), storage.next_deadline(),
-                   relays.next_deadline(), fleet.next_deadline(), opener.next_deadline()});
+                   relays.next_deadline(), fleet.next_deadline(), opener.next_deadline(),
+                   digests.next_deadline()});
 }
 
 void CoreParts::on_deadline(Time now) {
@@ -131,6 +134,7 @@ void CoreParts::on_deadline(Time now) {
   if (peer.membership.next_deadline() <= now) peer.membership.on_deadline(now, peer.fx);
   if (peer.directory.next_deadline() <= now) peer.directory.on_deadline(now, peer.active_links(), peer.fx);
   if (peer.cache.next_deadline() <= now) peer.cache.on_deadline(now, peer.fx);
+  digests.on_deadline(now, peer.fx);
   storage.on_deadline(now);
   relays.on_deadline(now);
   links.reassign_overdue(now);

@@ -6,6 +6,7 @@
 #include "overlay/core/directory/directory_follower.hpp"
 #include "overlay/core/dispatch/frame_router.hpp"
 #include "overlay/core/dispatch/topic_timers.hpp"
+#include "overlay/core/links/link_digests.hpp"
 #include "overlay/core/links/relay_driver.hpp"
 #include "overlay/core/replicas/handover.hpp"
 #include "overlay/core/replicas/local_replicas.hpp"
@@ -37,6 +38,7 @@ class CoreParts {
 
   // Each object calls only objects that are declared before it.
   PeerContext peer;
+  LinkDigests digests;
   RelayDriver relays{peer};
   TopicTable topics{peer};
   ReplicaStorage storage{peer, topics};

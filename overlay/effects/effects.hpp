@@ -17,6 +17,8 @@
 #include "overlay/wire/fields.hpp"
 #include "overlay/wire/records.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <span>
 #include <string>
@@ -32,6 +34,7 @@ struct Send {
   std::uint32_t offset = 0, size = 0;  // of the envelope in the arena
   EventRef body;
   bool is_joined = false;  // The body has several batches, which the receiver may read.
+  std::uint16_t wait_ms = 0;  // The frame may wait so long for other frames on its link.
 };
 
 // Events of one batch for the application, in the order that the topic's contract promises, or in a weaker
@@ -177,6 +180,18 @@ class Effects {
   template <wire::Message M>
   void send(LinkId to, Flow flow, const M& envelope, const EventRef& body = {}) {
     send(std::span{&to, 1}, flow, envelope, body);
+  }
+  // For a routine frame without a body. It may wait for up to `wait` in the digest of its link.
+  template <wire::Message M>
+  void send_within(std::chrono::milliseconds wait, LinkId to, Flow flow, const M& envelope) {
+    send(to, flow, envelope);
+    sends_.back().wait_ms = static_cast<std::uint16_t>(wait.count());
+  }
+  void send_encoded(LinkId to, Flow flow, Bytes envelope) {
+    const auto size = static_cast<std::uint32_t>(envelope.size());
+    if (arena_.size() < used_ + size) arena_.resize(used_ + size);
+    std::ranges::copy(envelope, arena_.begin() + used_);
+    sends_.push_back({to, flow, std::exchange(used_, used_ + size), size, {}});
   }
   void deliver(Delivery d) { deliveries_.push_back(std::move(d)); }
   void deliver(const GapNotice& gap) { gaps_.push_back({deliveries_.size(), gap}); }

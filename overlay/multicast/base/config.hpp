@@ -65,6 +65,8 @@ struct MulticastConfig {
   Duration have_pause = std::chrono::milliseconds{1100};
   Duration have_pause_spread = std::chrono::milliseconds{320};
   Duration have_late = std::chrono::seconds{5};
+  // The HAVE of a paused stream, and that of a late round, may wait so long in the digest of its link.
+  std::chrono::milliseconds have_wait{200}, have_late_wait{850};
   std::size_t have_enough = 3;
   std::size_t have_tell = 2;                                 // neighbours told in one such round
   Duration pull_after = std::chrono::milliseconds{40};       // least wait before a hole is asked for

@@ -203,6 +203,9 @@ std::size_t Mesh::knowing(StreamIndex stream, Seq upto) const {
 void Mesh::flush(Time now, Round round, Effects& fx) {
   std::array<std::byte, have_bytes_max> room;
   const std::uint64_t since = round == Round::full ? flushed_full_ : flushed_;
+  const auto wait = pace_.hurries(now)     ? std::chrono::milliseconds{0}
+                    : round == Round::full ? context_.config.have_late_wait
+                                           : context_.config.have_wait;
   bool put_off = false;
   // The streams come newest first, so those above this version still flow.
   std::uint64_t paused = context_.streams.version();
@@ -230,7 +233,7 @@ void Mesh::flush(Time now, Round round, Effects& fx) {
     HaveWriter writer{room};
     const auto send = [&] {
       if (writer.empty()) return;
-      fx.send(n.link, Flow::control, wire::Have{context_.tag, writer.written()});
+      fx.send_within(wait, n.link, Flow::control, wire::Have{context_.tag, writer.written()});
       fx.count(Counter::have_sent);
       writer = HaveWriter{room};
     };
