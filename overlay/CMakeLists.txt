@@ -85,6 +85,7 @@ target_sources(boato PRIVATE
   roster/farewell.cpp
   roster/join_contacts.cpp
   roster/local_member.cpp
+  roster/pattern_entry.cpp
   roster/member.cpp
   roster/member_accuser.cpp
   roster/member_dial.cpp
@@ -269,6 +270,7 @@ target_sources(boato PRIVATE
   core/dispatch/frame_router.cpp
   core/dispatch/history_router.cpp
   core/dispatch/joined_history.cpp
+  core/dispatch/older_rosters.cpp
   core/dispatch/topic_timers.cpp
   core/ended/ended_context.cpp
   core/ended/ended_streams.cpp
@@ -341,6 +343,7 @@ target_sources(boato PRIVATE
   core/streams/stream_retirer.cpp
   core/topics/idle_streams.cpp
   core/topics/number_poller.cpp
+  core/topics/pattern_members.cpp
   core/topics/pattern_set.cpp
   core/topics/publish_path.cpp
   core/topics/replica_opener.cpp

@@ -4,6 +4,7 @@
 #include "overlay/core/access/read_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/dispatch/joined_history.hpp"
+#include "overlay/core/dispatch/older_rosters.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
@@ -50,6 +51,7 @@ void CoreParts::prepare_effects() {
     digests.collect(last_step_, peer.fx);
     peer.casts.tell_with_other_frames(peer.fx);
     withhold_unreadable(last_step_, peer, topics);
+    withhold_pattern_entries(peer);
     join_history_frames(peer);
     if (!relays.carry_out(last_step_)) break;
     apply_link_events(last_step_);

@@ -178,7 +178,7 @@ void Directory::announce_contact(Time now, TopicTag topic, Bytes bytes, Active a
   if (record->name.starts_with(request_topics)) tell(topic, DirectoryChange::Kind::contacts);  // for leaves
 
   changed(*record);
-  spread(now, *record, statement.whole, std::nullopt, active, fx);
+  if (topic != held_back_) spread(now, *record, statement.whole, std::nullopt, active, fx);
 }
 
 void Directory::offer_contact(Time now, TopicTag topic, Bytes bytes, std::uint32_t flags, Active active,

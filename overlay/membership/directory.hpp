@@ -86,6 +86,9 @@ class Directory {
                                              std::uint64_t first_life, const Choose& choose);
   // Merges and spreads what draft() has returned at any peer. Errors: too_large.
   Result<const TopicRecord*, Errc> create(Time now, Bytes statements, Active active, Effects& fx);
+  // The contacts that are announced between these two calls spread with the whole record, in one message.
+  void hold_back(TopicTag topic) { held_back_ = topic; }
+  void spread_held_back(Time now, Active active, Effects& fx);
   // The next drafts of this name are restored topics. It replaces an earlier call.
   void set_restored(RestoredTopic topic) { restored_ = std::move(topic); }
   // Tells whether any of these statements names a storage node of today's overlay. It answers nothing while
@@ -262,6 +265,7 @@ class Directory {
   Time young_until_ = never;
   std::uint64_t removals_forgotten_us_ = 0;  // the newest removal of a declaration that was dropped
   std::map<LinkId, DirectoryCheck> checks_;
+  TopicTag held_back_;
   RestoredTopic restored_;
   NodeTest names_storage_node_;
   bool has_refused_declaration_ = false;

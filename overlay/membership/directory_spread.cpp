@@ -26,6 +26,14 @@ void Directory::spread(Time now, const TopicRecord& record, Bytes what, std::opt
   if (spreads_.size() < config_.spreads_max) spreads_.push_back(std::move(s));
 }
 
+void Directory::spread_held_back(Time now, Active active, Effects& fx) {
+  const TopicRecord* record = at(std::exchange(held_back_, {}));
+  if (!record) return;
+  std::vector<std::byte> whole;
+  append_statements(*record, whole);
+  spread(now, *record, whole, std::nullopt, active, fx);
+}
+
 // One name covers all changes until then.
 void Directory::name_later(Time now, TopicTag topic) {
   if (const auto planned = std::ranges::find(spreads_, topic, &Spread::topic); planned != spreads_.end())

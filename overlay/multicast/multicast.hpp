@@ -64,6 +64,7 @@ class Multicast {
     start_requester_.request(now, preferred, fx);
   }
   // A replica starts at what it has stored, and must get everything above.
+  void on_created(Time now) { start_server_.on_created(now); }
   void start_from_store(Time now);
   void stop_receiving();
   // It takes effect with the next request for start positions.

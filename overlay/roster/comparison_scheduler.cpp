@@ -7,6 +7,16 @@
 #include <utility>
 
 namespace boato {
+namespace {
+
+void begin_routine_comparison(const RosterContext& ctx, LinkId link, Effects& fx) {
+  const Roster& roster = ctx.roster;
+  if (roster.census().by_pattern == 0 || !roster.gone().empty()) return send_roster_digest(ctx, link, fx);
+  fx.send_within(ctx.config.cohort_digest_wait, link, Flow::control,
+                 wire::RosterRanges{ctx.tag, roster.size(), roster.digest(), {}});
+}
+
+}  // namespace
 
 void ComparisonScheduler::compare_within(Time now, Duration delay) {
   if (ctx_.links.is_congested()) delay = std::max(delay, ctx_.config.digest_every);
@@ -63,7 +73,7 @@ void ComparisonScheduler::on_mesh_up(Time now, LinkId link, Effects& fx) {
   const LinkInfo* info = ctx_.links.find(link);
   if (!ctx_.status.ready() || !info || info->peer < ctx_.self.id) return;
   if (calm(now))
-    send_roster_digest(ctx_, link, fx);
+    begin_routine_comparison(ctx_, link, fx);
   else
     compare_within(now + ctx_.config.calm_after, ctx_.config.digest_after_news);
 }
@@ -76,7 +86,7 @@ void ComparisonScheduler::on_deadline(Time now, Effects& fx) {
   if (follows_failure(now) && !ctx_.links.is_congested())
     compare_at_ = now + ctx_.rng.jitter(ctx_.config.digest_after_news);
   const LinkId link = mesh_.empty() ? ctx_.random_member_link() : mesh_[ctx_.rng.below(mesh_.size())];
-  if (link != LinkId{} && ctx_.links.find(link)) send_roster_digest(ctx_, link, fx);
+  if (link != LinkId{} && ctx_.links.find(link)) begin_routine_comparison(ctx_, link, fx);
   unknown_.probe(now, fx);
 }
 

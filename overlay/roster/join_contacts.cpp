@@ -59,7 +59,16 @@ void JoinContacts::retry_non_members(Time now) {
   if (!contacts_.empty()) retry_at_ = now;
 }
 
-bool JoinContacts::advance(Time now, const LocalMember& local, bool may_ask, Effects& fx) {
+void JoinContacts::send_request(Time now, const LinkInfo& to, LocalMember& local, Effects& fx) const {
+  if (local.is_by_pattern() && (to.flags & wire::flag_takes_patterns) == 0) local.renew(now);
+  const EventRef entry = ctx_.slabs.copy(local.statement());
+  if (local.is_by_pattern())
+    fx.send(to.id, Flow::control, wire::CohortJoin{ctx_.tag, cohort_.digest()}, entry);
+  else
+    fx.send(to.id, Flow::control, wire::RosterJoin{ctx_.tag}, entry);
+}
+
+bool JoinContacts::advance(Time now, LocalMember& local, bool may_ask, Effects& fx) {
   constexpr std::size_t dials_max = 2;
   if (contacts_.empty()) return false;
   for (Contact& contact : contacts_) {
@@ -73,7 +82,7 @@ bool JoinContacts::advance(Time now, const LocalMember& local, bool may_ask, Eff
     if (link && may_ask && count(State::asked) == 0) {
       contact.state = State::asked;
       contact.timeout = now + ctx_.config.answer_after;
-      fx.send(link->id, Flow::control, wire::RosterJoin{ctx_.tag}, ctx_.slabs.copy(local.statement()));
+      send_request(now, *link, local, fx);
       requested = true;
     } else if (!link && count(State::dialling) < dials_max) {
       contact.state = State::dialling;

@@ -3,6 +3,7 @@
 // time, so that only one announces this peer to the others. When all have failed, they are tried again.
 #pragma once
 
+#include "overlay/roster/cohort.hpp"
 #include "overlay/roster/local_member.hpp"
 #include "overlay/roster/roster_context.hpp"
 
@@ -13,7 +14,7 @@ namespace boato {
 
 class JoinContacts {
  public:
-  explicit JoinContacts(const RosterContext& ctx) : ctx_{ctx} {}
+  JoinContacts(const RosterContext& ctx, const Cohort& cohort) : ctx_{ctx}, cohort_{cohort} {}
 
   [[nodiscard]] bool empty() const { return contacts_.empty(); }
   [[nodiscard]] bool contains(const PeerId& peer) const;
@@ -35,7 +36,7 @@ class JoinContacts {
 
   // Times out dials and requests, and starts the next ones. No request is sent while `may_ask` is false.
   // Returns true if a request with the entry of `local` was sent.
-  [[nodiscard]] bool advance(Time now, const LocalMember& local, bool may_ask, Effects& fx);
+  [[nodiscard]] bool advance(Time now, LocalMember& local, bool may_ask, Effects& fx);
   // Sends the leaving entry to the contacts that the broadcast cannot reach.
   void send_goodbye(Bytes leaving_entry, Effects& fx) const;
 
@@ -65,10 +66,12 @@ class JoinContacts {
 
   [[nodiscard]] Contact* find(const PeerId& peer);
   [[nodiscard]] std::size_t count(State state) const;
+  void send_request(Time now, const LinkInfo& to, LocalMember& local, Effects& fx) const;
   void drop_members();
   void schedule_retry(Time now);
 
   const RosterContext& ctx_;
+  const Cohort& cohort_;
   std::vector<Contact> contacts_;
   Time retry_at_ = never;
   Duration backoff_{};

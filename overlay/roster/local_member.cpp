@@ -16,6 +16,24 @@ bool LocalMember::has_interest_and_role(const OwnEntry& own) const {
   return interest == own.interest && replica_ == own.replica && parent_ == own.parent && polls_ == own.polls;
 }
 
+// It has the version of the pattern entry, so that a tombstone of that entry covers it too.
+std::vector<std::byte> LocalMember::contact_statement() const {
+  if (!is_by_pattern()) return {statement().begin(), statement().end()};
+  const Self& self = ctx_.self;
+  std::array<std::byte, wire::statement_bytes_max> buffer;
+  const Bytes contact =
+      sign_entry(self, {ctx_.topic, self.addresses, self.flags, interest_everything, record_->attributes()},
+                 version_, buffer, {}, home_relays(self, ctx_.links));
+  return {contact.begin(), contact.end()};
+}
+
+void LocalMember::use_pattern_entry(Time now, const RecordRef& entry) {
+  record_ = entry;
+  version_ = entry->version;
+  roster_.merge(now, record_);
+  refresh_at_ = now + ctx_.rng.jitter(ctx_.config.refresh_every / 2);
+}
+
 void LocalMember::set(Time now, const OwnEntry& own) {
   replica_ = own.replica;
   parent_ = own.parent;

@@ -2,6 +2,7 @@
 // This peer's own entry in the roster. Only this class signs new versions of it while the topic is open.
 #pragma once
 
+#include "overlay/roster/pattern_entry.hpp"
 #include "overlay/roster/roster_context.hpp"
 #include "overlay/roster/roster_disseminator.hpp"
 #include "overlay/wire/records.hpp"
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <vector>
 
 namespace boato {
 
@@ -35,7 +37,12 @@ class LocalMember {
   [[nodiscard]] Bytes statement() const { return record_ ? record_->statement() : Bytes{}; }
   [[nodiscard]] std::uint64_t version() const { return version_; }
   [[nodiscard]] bool has_interest_and_role(const OwnEntry& own) const;
+  [[nodiscard]] bool is_by_pattern() const { return record_ && is_pattern_entry(*record_); }
+  // The entry for the directory, which takes no pattern entry.
+  [[nodiscard]] std::vector<std::byte> contact_statement() const;
 
+  // Uses this peer's pattern entry. Each later version is an entry for this topic alone.
+  void use_pattern_entry(Time now, const RecordRef& entry);
   // Signs a new version with this content.
   void set(Time now, const OwnEntry& own);
   // Signs a new version with the same content.

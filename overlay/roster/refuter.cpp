@@ -12,7 +12,9 @@ void Refuter::on_accused(Time now, const Accusation& accusation, UpdateSource so
                          Effects& fx) {
   const RosterConfig& config = ctx_.config;
   const EntryVersion current = local_.record()->entry_version();
-  if (!ctx_.status.ready() || accusation.of > current) return;
+  // A pattern entry is older than its join, so the topic may have removed it before that.
+  const bool is_refused = ctx_.status.joining() && local_.is_by_pattern();
+  if ((!ctx_.status.ready() && !is_refused) || accusation.of > current) return;
   const bool direct = source == UpdateSource::page;
   if (direct && informants_.size() < config.refute_to_max &&
       std::ranges::find(informants_, from) == informants_.end())
@@ -26,6 +28,7 @@ void Refuter::on_accused(Time now, const Accusation& accusation, UpdateSource so
   // When many members are accused, their refutations are spread over a longer time.
   const bool many_accused = ctx_.roster.suspects().size() > config.refute_crowd;
   refute_at_ = now + ctx_.random_delay(many_accused ? config.refute_within_crowd : config.refute_within);
+  if (is_refused) refute_at_ = now;
 }
 
 void Refuter::on_deadline(Time now, Effects& fx) {

@@ -13,6 +13,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 namespace boato {
 
@@ -62,6 +63,7 @@ struct RosterContext {
   SlabPool& slabs;
   Rng& rng;  // All classes draw from one generator. Another order of draws changes the simulator's traces.
   RosterStatus& status;
+  const std::string_view name;  // of the topic; without it, no pattern entry is valid
 };
 
 }  // namespace boato

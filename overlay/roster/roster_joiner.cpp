@@ -6,20 +6,21 @@
 #include "overlay/roster/update_batch.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 
-void RosterJoiner::start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx) {
+void RosterJoiner::start(Time now, std::span<const Bytes> contacts, bool expects_contact, Effects& fx) {
   ctx_.status.become_joining();
-  local_.set(now, own);
   for (const Bytes statement : contacts)
     if (const RecordRef contact = parse_roster_contact(ctx_, now, statement)) contacts_.add(contact);
-  if (contacts_.empty()) {  // This peer is the topic's first member.
+  expects_contact_ = expects_contact && contacts_.empty();
+  if (contacts_.empty() && !expects_contact) {  // This peer is the topic's first member.
     ctx_.status.report(RosterChange::Kind::announce_contact, ctx_.self.id);
     return become_ready(now, LinkId{}, fx);
   }
   contacts_.shuffle();
-  alone_at_ = now + ctx_.config.alone_after;
+  alone_at_ = now + (expects_contact_ ? ctx_.config.cohort_waits : ctx_.config.alone_after);
   alone_latest_ = now + ctx_.config.alone_latest;
   try_contacts(now, fx);
 }
@@ -37,27 +38,44 @@ void RosterJoiner::leave(Time now, Effects& fx) {
   contacts_.clear();
   fetcher_.clear();
   waiting_joiners_.clear();
+  welcome_at_ = never;
   ctx_.status.become_left();
 }
 
 void RosterJoiner::on_contact(Time now, const RecordRef& contact, Effects& fx) {
   contacts_.add(contact);
+  if (std::exchange(expects_contact_, false)) extend_wait(now);
   if (!welcomed()) try_contacts(now, fx);
 }
 
 // A peer that is joining itself answers once it is ready. Two peers that ask each other would wait for each
-// other, so they answer at once.
-void RosterJoiner::on_join(const LinkInfo& from, Effects& fx) {
-  if (ctx_.status.ready() || contacts_.asked(from.peer))
-    send_welcome(from.id, fx);
-  else if (waiting_joiners_.size() < ctx_.config.waiting_joins_max &&
-           std::ranges::find(waiting_joiners_, from.id) == waiting_joiners_.end())
-    waiting_joiners_.push_back(from.id);
+// other, so they answer at once. A peer of an earlier release gets no pattern entries. If it were welcomed
+// before their issuers have replaced them, it would publish as if it had no receivers.
+void RosterJoiner::on_join(Time now, const LinkInfo& from, bool is_of_cohort, Effects& fx) {
+  const bool would_miss_members = ctx_.status.ready() && ctx_.roster.census().by_pattern > 0 &&
+                                  (from.flags & wire::flag_takes_patterns) == 0;
+  if (would_miss_members) welcome_at_ = std::min(welcome_at_, now + ctx_.config.welcome_older_after);
+  if (would_miss_members || !(ctx_.status.ready() || contacts_.asked(from.peer))) {
+    if (waiting_joiners_.size() < ctx_.config.waiting_joins_max &&
+        std::ranges::find(waiting_joiners_, from.id) == waiting_joiners_.end())
+      waiting_joiners_.push_back(from.id);
+  } else if (is_of_cohort) {
+    send_welcome(from.id, cohort_.others_in(ctx_.roster), fx);
+  } else {
+    send_welcome(from.id, ctx_.roster.all(), fx);
+  }
 }
 
-void RosterJoiner::send_welcome(LinkId to, Effects& fx) {
+void RosterJoiner::welcome_waiting(Effects& fx) {
+  for (const LinkId link : waiting_joiners_)
+    if (ctx_.links.find(link)) send_welcome(link, ctx_.roster.all(), fx);
+  waiting_joiners_.clear();
+  welcome_at_ = never;
+}
+
+void RosterJoiner::send_welcome(LinkId to, std::span<const RingMember> members, Effects& fx) {
   const Roster& roster = ctx_.roster;
-  const PackedEntries page = pack_entries(ctx_.slabs, roster.all());
+  const PackedEntries page = pack_entries(ctx_.slabs, members);
   fx.send(to, Flow::repair, wire::RosterWelcome{ctx_.tag, roster.size(), roster.digest(), page.next_place},
           page.body);
 }
@@ -107,12 +125,13 @@ void RosterJoiner::on_dial_failed(Time now, const PeerId& peer, Effects& fx) {
 void RosterJoiner::on_deadline(Time now, Effects& fx) {
   on_failover(now, fetcher_.on_deadline(now, fx), fx);
   if (now >= alone_at_) become_ready(now, LinkId{}, fx);
+  if (now >= welcome_at_) welcome_waiting(fx);
   contacts_.on_deadline(now);
   try_contacts(now, fx);
 }
 
 Time RosterJoiner::next_deadline() const {
-  return std::min({alone_at_, contacts_.next_deadline(), fetcher_.next_deadline()});
+  return std::min({alone_at_, welcome_at_, contacts_.next_deadline(), fetcher_.next_deadline()});
 }
 
 // No further contact is asked while the roster is being fetched.
@@ -162,7 +181,7 @@ void RosterJoiner::become_ready(Time now, LinkId welcomed_by, Effects& fx) {
   // If the topic has few contacts, the member that admitted this peer has listed it. This peer lists itself
   // if nobody admitted it, because its contacts may have restarted and be members no more. It also does so if
   // most contacts are unreachable. Contacts that are only busy are better contacts than this peer.
-  if ((alone && !contacts_.empty()) || contacts_.mostly_unreachable())
+  if ((alone && (!contacts_.empty() || expects_contact_)) || contacts_.mostly_unreachable())
     ctx_.status.report(RosterChange::Kind::announce_contact, ctx_.self.id);
 
   // Two peers that restarted together may have admitted each other and know nobody else. The contacts that
@@ -170,13 +189,12 @@ void RosterJoiner::become_ready(Time now, LinkId welcomed_by, Effects& fx) {
   if (!alone) contacts_.retry_non_members(now);
   if (!alone && BOATO_MUTANT(mutant::joiner_drops_unknown_contacts)) contacts_.clear();
 
-  // The contact has announced the entry of the join request, which may be outdated.
-  if (local_.version() != requested_version_) local_.announce(now, fx);
+  // The contact has announced the entry of the join request, which may be outdated. Members that come to a
+  // peer without others get its entry by their welcome or a comparison.
+  if (local_.version() != requested_version_ && ctx_.roster.size() > 1) local_.announce(now, fx);
   scheduler_.on_ready(now, !alone);
   reaper_.on_ready(now);
-  for (const LinkId link : waiting_joiners_)
-    if (ctx_.links.find(link)) send_welcome(link, fx);
-  waiting_joiners_.clear();
+  welcome_waiting(fx);
 }
 
 void RosterJoiner::check_invariants() const {

@@ -22,10 +22,17 @@ namespace boato {
 class RosterJoiner {
  public:
   RosterJoiner(const RosterContext& ctx, LocalMember& local, ComparisonScheduler& scheduler,
-               RosterFetcher& fetcher, RosterReaper& reaper)
-      : ctx_{ctx}, local_{local}, scheduler_{scheduler}, fetcher_{fetcher}, reaper_{reaper}, contacts_{ctx} {}
+               RosterFetcher& fetcher, RosterReaper& reaper, const Cohort& cohort)
+      : ctx_{ctx},
+        local_{local},
+        scheduler_{scheduler},
+        fetcher_{fetcher},
+        reaper_{reaper},
+        cohort_{cohort},
+        contacts_{ctx, cohort} {}
 
-  void start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx);
+  // The own entry is set already. Without a contact, this peer waits for one if `expects_contact` is true.
+  void start(Time now, std::span<const Bytes> contacts, bool expects_contact, Effects& fx);
   // Ends the join without a contact, because the roster was set directly.
   void skip(Time now, Effects& fx);
   void leave(Time now, Effects& fx);
@@ -34,7 +41,7 @@ class RosterJoiner {
   void on_contact(Time now, const RecordRef& contact, Effects& fx);
   [[nodiscard]] bool expects_welcome(const PeerId& from) const { return contacts_.asked(from); }
   // These three methods are called after the body of the message has been merged.
-  void on_join(const LinkInfo& from, Effects& fx);
+  void on_join(Time now, const LinkInfo& from, bool is_of_cohort, Effects& fx);
   void on_welcome(Time now, const LinkInfo& from, const wire::RosterWelcome& m, std::size_t body_bytes,
                   Effects& fx);
   void on_page(Time now, const LinkInfo& from, const wire::RosterPage& m, Effects& fx);
@@ -57,19 +64,23 @@ class RosterJoiner {
   void finish_if_fetched(Time now, Effects& fx);
   // `welcomed_by` is LinkId{} if this peer goes on alone.
   void become_ready(Time now, LinkId welcomed_by, Effects& fx);
-  void send_welcome(LinkId to, Effects& fx);
+  void send_welcome(LinkId to, std::span<const RingMember> members, Effects& fx);
+  void welcome_waiting(Effects& fx);
 
   const RosterContext& ctx_;
   LocalMember& local_;
   ComparisonScheduler& scheduler_;
   RosterFetcher& fetcher_;
   RosterReaper& reaper_;
+  const Cohort& cohort_;
   JoinContacts contacts_;
   std::uint64_t requested_version_ = 0;  // The last join request carried this version of the own entry.
   LinkId source_;                        // After a welcome, the roster is fetched over this link.
   Time alone_at_ = never;                // Without a welcome, this peer goes on alone at this time.
   Time alone_latest_{};                  // Signs of life postpone `alone_at_` up to this time.
   std::vector<LinkId> waiting_joiners_;  // These links get their welcome when this peer is ready.
+  Time welcome_at_ = never;              // If it is ready already, they get it at this time.
+  bool expects_contact_ = false;
 };
 
 }  // namespace boato

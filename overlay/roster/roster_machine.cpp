@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/roster/roster_machine.hpp"
 
+#include "overlay/roster/roster_broadcast.hpp"
 #include "overlay/roster/roster_comparer.hpp"
 #include "overlay/roster/roster_frames.hpp"
 #include "overlay/roster/update_receiver.hpp"
@@ -10,9 +11,10 @@
 namespace boato {
 
 RosterMachine::RosterMachine(const RosterConfig& config, const TopicId& topic, const Self& self,
-                             RecordPool& records, SlabPool& slabs, const LinkTable& links, Rng rng)
-    : rng_{rng}, roster_{records, config}, ctx_{config,  topic,   tag_of(topic), self, links,
-                                                roster_, records, slabs,         rng_, status_} {
+                             RecordPool& records, SlabPool& slabs, const LinkTable& links, Rng rng,
+                             std::string_view name)
+    : rng_{rng}, roster_{records, config}, ctx_{config,  topic, tag_of(topic), self,    links, roster_,
+                                                records, slabs, rng_,          status_, name} {
   BOATO_CHECK(config.accusers <= Accusers{}.by.size() && config.k >= 2 && config.k <= parts_max);
   roster_.set_owner(self.id);
   status_.set_sponsor(self.is_leaf());
@@ -24,9 +26,26 @@ UpdateReceiver RosterMachine::receiver() {
 
 void RosterMachine::start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx) {
   BOATO_CHECK(status_.idle());
-  if (!has_sponsor()) return joiner_.start(now, own, contacts, fx);
-  status_.become_joining();
   local_.set(now, own);
+  if (!has_sponsor()) return joiner_.start(now, contacts, false, fx);
+  status_.become_joining();
+}
+
+void RosterMachine::start(Time now, std::span<const RecordRef> cohort, std::span<const Bytes> contacts,
+                          Effects& fx) {
+  BOATO_CHECK(status_.idle() && !has_sponsor());
+  local_.use_pattern_entry(now, cohort.front());
+  cohort_.set(cohort);
+  const auto rank = [&](const RecordRef& entry) {
+    return std::pair{!fit_to_relay_updates(roster_, *entry), entry->id};
+  };
+  joiner_.start(now, contacts, std::ranges::min_element(cohort, {}, rank) != cohort.begin(), fx);
+}
+
+void RosterMachine::add_cohort(Time now, std::span<const RecordRef> cohort) {
+  roster_.merge(now, cohort.subspan(1), [&](const MemberRecord& entry, Merge result) {
+    if (result == Merge::added) status_.report(RosterChange::Kind::joined, entry.id);
+  });
 }
 
 Bytes RosterMachine::sign_for_parent(Time now) {
@@ -52,7 +71,8 @@ void RosterMachine::go_on_without_parent() {
 void RosterMachine::end_sponsorship(Time now, const OwnEntry& own, std::span<const Bytes> contacts,
                                     Effects& fx) {
   status_.set_sponsor(false);
-  joiner_.start(now, own, contacts, fx);
+  local_.set(now, own);
+  joiner_.start(now, contacts, false, fx);
 }
 
 void RosterMachine::update_entry(Time now, const OwnEntry& own, Effects& fx) {
@@ -71,7 +91,21 @@ Bytes RosterMachine::leave(Time now, Effects& fx) {
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterJoin&, Bytes body, Effects& fx) {
-  if (gossips() && receiver().on_join(now, from, body, fx)) joiner_.on_join(from, fx);
+  if (gossips() && receiver().on_join(now, from, body, false, fx)) joiner_.on_join(now, from, false, fx);
+}
+
+void RosterMachine::on(Time now, const LinkInfo& from, const wire::CohortJoin& m, Bytes body, Effects& fx) {
+  if (!gossips()) return;
+  const bool is_of_cohort = cohort_.admits(m.cohort);
+  const auto knows_newcomer = [&](const RingMember& member) {
+    return member.record->id == ctx_.self.id || cohort_.has(*member.record);
+  };
+  if (!receiver().on_join(now, from, body, is_of_cohort && std::ranges::all_of(roster_.all(), knows_newcomer),
+                          fx))
+    return;
+  if (const MemberRecord* entry = roster_.find(from.peer); is_of_cohort && entry && is_pattern_entry(*entry))
+    cohort_.add(*entry);
+  joiner_.on_join(now, from, is_of_cohort, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterWelcome& m, Bytes body,

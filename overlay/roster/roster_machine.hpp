@@ -31,15 +31,19 @@ class UpdateReceiver;
 
 class RosterMachine {
  public:
-  // `config`, `self`, `records`, `slabs` and `links` must outlive the machine.
+  // `config`, `self`, `records`, `slabs`, `links` and `name` must outlive the machine.
   RosterMachine(const RosterConfig& config, const TopicId& topic, const Self& self, RecordPool& records,
-                SlabPool& slabs, const LinkTable& links, Rng rng);
+                SlabPool& slabs, const LinkTable& links, Rng rng, std::string_view name = {});
   RosterMachine(const RosterMachine&) = delete;
   RosterMachine& operator=(const RosterMachine&) = delete;
 
   // Joins the topic. `contacts` are roster entries from the directory. Invalid entries, leaving entries and
   // this peer's own are ignored. Without a contact this peer is the first member and is ready at once.
   void start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx);
+  // Joins with a pattern entry, which is the first of `cohort`. Without a contact, only the cohort's first
+  // member is ready at once. Call add_cohort() when the changes of this call have been applied.
+  void start(Time now, std::span<const RecordRef> cohort, std::span<const Bytes> contacts, Effects& fx);
+  void add_cohort(Time now, std::span<const RecordRef> cohort);
   // Signs and announces a new version of the own entry. The interest and the attributes must be within their
   // limits (checked).
   void update_entry(Time now, const OwnEntry& own, Effects& fx);
@@ -51,6 +55,7 @@ class RosterMachine {
 
   // `body` is the part of the frame behind the envelope. It must be valid during the call.
   void on(Time now, const LinkInfo& from, const wire::RosterJoin& m, Bytes body, Effects& fx);
+  void on(Time now, const LinkInfo& from, const wire::CohortJoin& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterWelcome& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterFetch& m, Bytes body, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::RosterPage& m, Bytes body, Effects& fx);
@@ -84,6 +89,8 @@ class RosterMachine {
   bool bar(const PeerId& peer, bool barred) { return roster_.bar(peer, barred); }
   [[nodiscard]] bool ready() const { return status_.ready(); }
   [[nodiscard]] Bytes own_statement() const { return local_.statement(); }
+  [[nodiscard]] std::vector<std::byte> contact_statement() const { return local_.contact_statement(); }
+  [[nodiscard]] bool is_by_pattern() const { return local_.is_by_pattern(); }
   [[nodiscard]] std::uint64_t own_version() const { return local_.version(); }
   [[nodiscard]] const MemberRecord* own_record() const { return local_.record().get(); }
 
@@ -126,7 +133,8 @@ class RosterMachine {
   RosterReaper reaper_{ctx_, roster_, scheduler_};
   SuspicionTracker suspicions_{ctx_, roster_, deferred_, disseminator_, scheduler_, reaper_};
   MemberAccuser accuser_{ctx_, disseminator_, reaper_, suspicions_};
-  RosterJoiner joiner_{ctx_, local_, scheduler_, fetcher_, reaper_};
+  Cohort cohort_;
+  RosterJoiner joiner_{ctx_, local_, scheduler_, fetcher_, reaper_, cohort_};
   LeafView view_{ctx_, roster_};
 };
 

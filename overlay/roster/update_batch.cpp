@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/roster/update_batch.hpp"
 
+#include "overlay/roster/pattern_entry.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <utility>
@@ -26,7 +27,7 @@ bool UpdateBatch::parse(const RosterContext& ctx, Time now, const LinkInfo& from
       fx.drop(DropReason::roster_full, ctx.tag, from.peer);
       continue;
     }
-    if ((one.record ? one.record->topic() : one.accusation->topic) != ctx.topic)
+    if (one.record ? !is_valid_in(*one.record, ctx.topic, ctx.name) : one.accusation->topic != ctx.topic)
       return reject(DropReason::malformed);
     if (one.record)
       entries_.push_back(std::move(one.record));

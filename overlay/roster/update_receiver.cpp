@@ -47,7 +47,7 @@ void UpdateReceiver::on_gather(Time now, const LinkInfo& from, Bytes body, Effec
 }
 
 // A join request holds exactly the sender's own entry. This peer announces the entry if it is new.
-bool UpdateReceiver::on_join(Time now, const LinkInfo& from, Bytes body, Effects& fx) {
+bool UpdateReceiver::on_join(Time now, const LinkInfo& from, Bytes body, bool is_known_to_all, Effects& fx) {
   if (!batch_.parse(ctx_, now, from, body, fx)) return false;
   if (batch_.entries().size() != 1 || !batch_.accusations().empty() || batch_.entries()[0]->id != from.peer) {
     fx.refuse(DropReason::malformed, from.id, from.peer, ctx_.tag);
@@ -58,7 +58,8 @@ bool UpdateReceiver::on_join(Time now, const LinkInfo& from, Bytes body, Effects
   const MemberRecord* known = roster_.find(from.peer);
   const bool newer = entry->entry_version() > (known ? known->entry_version() : EntryVersion{});
   merge_entries(now, UpdateSource::page, from.id, fx);
-  if (newer && roster_.find(from.peer) == entry.get()) disseminator_.enqueue(now, entry, fx);
+  if (newer && !is_known_to_all && roster_.find(from.peer) == entry.get())
+    disseminator_.enqueue(now, entry, fx);
   ctx_.status.report(RosterChange::Kind::joins_here, from.peer);
   return true;
 }

@@ -36,7 +36,7 @@ class UpdateReceiver {
   void on_gather(Time now, const LinkInfo& from, Bytes body, Effects& fx);
 
   // These methods return false if the body was invalid and the link has been closed.
-  [[nodiscard]] bool on_join(Time now, const LinkInfo& from, Bytes body, Effects& fx);
+  [[nodiscard]] bool on_join(Time now, const LinkInfo& from, Bytes body, bool is_known_to_all, Effects& fx);
   [[nodiscard]] bool on_welcome(Time now, const LinkInfo& from, Bytes body, Effects& fx);
   [[nodiscard]] bool on_page(Time now, const LinkInfo& from, Bytes body, Effects& fx);
   // Ignores any accusations in the body.

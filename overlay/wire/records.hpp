@@ -19,6 +19,7 @@ enum PeerFlags : std::uint32_t {
   flag_storage = 16,       // keeps a store, and is willing to be a replica
   flag_replica = 32,       // roster entry: is sent everything, whatever interest its application has
   flag_lifecycle = 64,     // answers NAME_QUERY, and continues its stream when a topic gets another contract
+  flag_by_pattern = 128,   // roster entry: it is a PatternRosterEntry
   flag_resumed = 256,      // roster entry: it is a ResumedRosterEntry
   flag_circuits = 512,     // accepts relayed links
   flag_relay = 1024,       // carries circuits for other peers
@@ -48,6 +49,8 @@ enum PeerFlags : std::uint32_t {
   flag_joins = 536870912,     // takes several batches in one PAST_GIVE, and answers INDEX_READ
   flag_patient = 1073741824,  // delays the TAKEN of a patient CAST, and understands TAKEN_ASK
 };
+// Peers with this flag understand PatternRosterEntry.
+inline constexpr std::uint32_t flag_takes_patterns = flag_patient;
 // The flags that every peer of this release has.
 inline constexpr std::uint32_t release_flags =
     flag_lifecycle | flag_circuits | flag_introduces | flag_access | flag_register | flag_routes |
@@ -113,6 +116,15 @@ struct SucceedingRosterEntry {
   Incarnation former_run;
   static constexpr auto fields =
       Fields<&SucceedingRosterEntry::relayed, &SucceedingRosterEntry::former_run>{};
+};
+
+inline constexpr std::size_t entry_patterns_max = 8;
+
+// The roster entry of a pattern subscriber, for all topics that its patterns match. Its topic id is zero.
+struct PatternRosterEntry {
+  SucceedingRosterEntry succeeding;
+  List<std::string_view, entry_patterns_max> patterns;
+  static constexpr auto fields = Fields<&PatternRosterEntry::succeeding, &PatternRosterEntry::patterns>{};
 };
 
 // A peer as others speak of it: a hint that may cause a dial, never more.

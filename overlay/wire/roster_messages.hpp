@@ -37,6 +37,15 @@ struct RosterJoin {
   static constexpr auto fields = Fields<&RosterJoin::topic>{};
 };
 
+// The RosterJoin of a peer with a pattern entry. `cohort` is the sum of the hashes of the pattern entries
+// that it has already, with its own. Receiver: it may leave those out of the welcome.
+struct CohortJoin {
+  static constexpr Kind kind = Kind::roster_join;
+  TopicTag topic;
+  std::uint64_t cohort = 0;
+  static constexpr auto fields = Fields<&CohortJoin::topic, &CohortJoin::cohort>{};
+};
+
 // Body: all entries the sender has in [0, upto); upto = 0 is all of them. Receiver, if it asked: merge, and
 // fetch the rest; if it did not ask: ignore.
 struct RosterWelcome {

@@ -28,7 +28,7 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
       roster_{ordered
                   ? nullptr
                   : std::make_unique<RosterMachine>(world.config.roster, record.id, world.self, world.records,
-                                                    world.slabs, world.links, rng.fork("roster"))},
+                                                    world.slabs, world.links, rng.fork("roster"), name)},
       members_{roster().roster()},
       streams{world.config.streams, record.id, *world.self.crypto},
       delivery{world.config.fifo, record.tag, record.contract, streams, world.holds, world.config.total},

@@ -133,7 +133,7 @@ void LeaseKeeper::release_expired(Time now) {
     if (const TopicRecord* record = peer_.directory.find(tag)) peer_.watches.outdate(record->name);
     // The record goes first. A farewell in it would be pushed to peers that have released it already.
     peer_.directory.release(tag);
-    if (TopicState* topic = topics_.edit(tag)) manager_.destroy(now, *topic);
+    if (TopicState* topic = topics_.edit(tag)) manager_.destroy_expired(now, *topic);
     peer_.fx.tell({TopicNotice::Kind::ended, tag, {}, 0, {}});
   }
 }

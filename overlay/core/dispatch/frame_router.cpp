@@ -490,7 +490,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::cursor_ask: return to<wire::CursorAsk>(history_, f);
     case Kind::cursor_tell: return to<wire::CursorTell>(history_, f);
 
-    case Kind::roster_join: return to_roster<wire::RosterJoin>(f);
+    case Kind::roster_join:
+      return f.fields < wire::width<wire::CohortJoin> ? to_roster<wire::RosterJoin>(f) : to_roster<wire::CohortJoin>(f);
     case Kind::roster_welcome: return to_roster<wire::RosterWelcome>(f);
     case Kind::roster_page: return to_roster<wire::RosterPage>(f);
     case Kind::roster_fetch: return to_roster<wire::RosterFetch>(f);

@@ -34,6 +34,13 @@ bool PatternSet::remove(std::string_view text, std::optional<Order> order) {
   return true;
 }
 
+std::vector<std::string> PatternSet::texts(std::size_t most) const {
+  std::vector<std::string> texts;
+  for (auto at = patterns_.begin(); at != patterns_.end() && texts.size() < most; ++at)
+    if (std::ranges::find(texts, at->text) == texts.end()) texts.push_back(at->text);
+  return texts;
+}
+
 PatternSet::Match PatternSet::match(Time now, const TopicRecord& named, Order offered,
                                     std::optional<Time> arrived) const {
   Match result;

@@ -31,6 +31,8 @@ class PatternSet {
   bool remove(std::string_view text, std::optional<Order> order);
   [[nodiscard]] bool empty() const { return patterns_.empty(); }
   [[nodiscard]] std::size_t size() const { return patterns_.size(); }
+  // The oldest distinct patterns.
+  [[nodiscard]] std::vector<std::string> texts(std::size_t most) const;
 
   // `offered` is the order of the topic that carries the events of `named`. `arrived` is when this peer
   // learned of the record, if that was after a pattern began.

@@ -10,6 +10,7 @@
 #include "overlay/interest/summary_reference.hpp"
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/roster/member_dial.hpp"
+#include "overlay/roster/roster_broadcast.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
@@ -38,6 +39,20 @@ void on_own_entry_changed(Time now, TopicState& topic) {
   if (topic.ordering) topic.ordering->poll.review(now);
   if (topic.multicast.on_own_entry_changed(now) && topic.delivery.total())
     topic.delivery.total()->forget_filtered();
+}
+
+// A record cannot list a pattern entry. The first such member therefore lists itself, unless a receiver is
+// listed. Newcomers then find the subscribers also after the topic's creator has crashed.
+bool stands_for_cohort(const PeerId& self, const Roster& roster, const TopicRecord& record) {
+  const auto is_receiver = [&](const TopicContact& contact) {
+    const MemberRecord* member = roster.find(contact.peer);
+    return member && member->subscribes();
+  };
+  const auto first = std::ranges::find_if(roster.routers(), [&](const RingMember& member) {
+    return is_pattern_entry(*member.record) && fit_to_relay_updates(roster, *member.record);
+  });
+  return first != roster.routers().end() && first->record->id == self &&
+         std::ranges::none_of(record.contacts, is_receiver);
 }
 
 // An order channel has the same members as its topic.
@@ -74,6 +89,18 @@ std::vector<RecordRef> RosterDriver::keep_verified_contacts(Time now, const Topi
   return kept;
 }
 
+// A pattern entry says nothing but that its issuer receives every event. It may also be older than an entry
+// of this peer that the record holds.
+bool RosterDriver::may_join_by_pattern(const TopicState& topic, const TopicRecord& record) const {
+  const OwnEntry own = own_entry(topic);
+  const auto is_own = [&](const TopicContact& contact) { return contact.peer == peer_.self.id; };
+  return record.implicit && topic.uses.matched() && !topic.name.starts_with("boato/") &&
+         (peer_.self.flags & wire::flag_takes_patterns) != 0 && !peer_.self.is_leaf() &&
+         (own.interest.empty() || own.interest == interest_everything) && !own.parent &&
+         own.resumption.after == 0 && std::ranges::none_of(record.contacts, is_own) &&
+         std::ranges::none_of(record.farewells, is_own);
+}
+
 void RosterDriver::join(Time now, TopicState& topic) {
   topic.role.join();
   if (topic.replica())
@@ -83,8 +110,17 @@ void RosterDriver::join(Time now, TopicState& topic) {
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
   const auto verified = record ? keep_verified_contacts(now, *record) : std::vector<RecordRef>{};
-  topic.roster().start(now, own_entry(topic), contacts, peer_.fx);
+  const auto cohort = record && may_join_by_pattern(topic, *record) ? pattern_members_.take_cohort(now, topic)
+                                                                    : std::vector<RecordRef>{};
+  if (cohort.empty())
+    topic.roster().start(now, own_entry(topic), contacts, peer_.fx);
+  else
+    topic.roster().start(now, cohort, contacts, peer_.fx);
   on_own_entry_changed(now, topic);
+  apply_roster_changes(now, topic);
+  // A first member has started by now. With its cohort, it would ask members that wait for it.
+  if (cohort.size() < 2) return;
+  topic.roster().add_cohort(now, cohort);
   apply_roster_changes(now, topic);
 }
 
@@ -225,7 +261,7 @@ void RosterDriver::on_addresses_changed(Time now) {
 }
 
 void RosterDriver::announce_contact(Time now, const TopicState& topic) {
-  const Bytes own = topic.roster().own_statement();
+  const std::vector<std::byte> own = topic.roster().contact_statement();
   peer_.directory.announce_contact(now, topic.tag, own, peer_.active_links(), peer_.fx);
   const TopicRecord* record = peer_.directory.find(topic.tag);
   if (!record) return;
@@ -317,6 +353,27 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
       case RosterChange::Kind::announce_contact: announce_contact(now, topic); break;
     }
   }
+  if (topic.uses.matched()) follow_pattern_members(now, topic, changes);
+  // A member of an earlier release needs an entry for this very topic.
+  if (topic.roster().is_by_pattern() && topic.members().census().before_patterns > 0) {
+    topic.roster().update_entry(now, own_entry(topic), fx);
+    on_own_entry_changed(now, topic);
+  }
+}
+
+void RosterDriver::follow_pattern_members(Time now, TopicState& topic,
+                                          std::span<const RosterChange> changes) {
+  bool may_lack_contact = false;
+  for (const RosterChange& change : changes) {
+    if (change.kind == RosterChange::Kind::ready)
+      for (const RingMember& member : topic.members().all())
+        pattern_members_.on_member(now, topic, member.record->id);
+    else
+      pattern_members_.on_member(now, topic, change.peer);
+    may_lack_contact |= change.kind == RosterChange::Kind::ready || change.kind == RosterChange::Kind::left;
+  }
+  const TopicRecord* record = may_lack_contact ? peer_.directory.find(topic.tag) : nullptr;
+  if (record && stands_for_cohort(peer_.self.id, topic.members(), *record)) announce_contact(now, topic);
 }
 
 bool RosterDriver::apply_grant(Time now, TopicState& topic, const PeerId& id) const {

@@ -6,6 +6,7 @@
 
 #include "overlay/core/delivery/absence_watch.hpp"
 #include "overlay/core/delivery/delivery_pipeline.hpp"
+#include "overlay/core/topics/pattern_members.hpp"
 #include "overlay/roster/record_pool.hpp"
 
 #include <cstdint>
@@ -15,6 +16,7 @@ namespace boato {
 
 class Predicate;
 struct OwnEntry;
+struct RosterChange;
 
 class FilterSummary;
 
@@ -25,6 +27,8 @@ class RosterDriver {
 
   [[nodiscard]] OwnEntry own_entry(const TopicState& topic) const;
   void join(Time now, TopicState& topic);
+  // The patterns that this peer's pattern entry lists.
+  void set_patterns(std::vector<std::string> patterns) { pattern_members_.set_patterns(std::move(patterns)); }
   // The directory has verified a topic's contacts. While the result exists, no roster verifies them again.
   [[nodiscard]] std::vector<RecordRef> keep_verified_contacts(Time now, const TopicRecord& record) const;
   // Leaves the roster and the multicast mesh of a started topic.
@@ -64,11 +68,14 @@ class RosterDriver {
   void on_member_updated(Time now, TopicState& topic, const PeerId& id);
   void on_roster_ready(Time now, TopicState& topic, LinkId welcomed_by);
   void replace_lost_contacts(Time now, const TopicState& topic);
+  [[nodiscard]] bool may_join_by_pattern(const TopicState& topic, const TopicRecord& record) const;
+  void follow_pattern_members(Time now, TopicState& topic, std::span<const RosterChange> changes);
 
   PeerContext& peer_;
   TopicTable& topics_;
   DeliveryPipeline& delivery_;
   AbsenceWatch& absences_;
+  PatternMembers pattern_members_{peer_, topics_};
   bool attributes_pending_ = false;
   Time attributes_announced_{};
   // The highest version of a goodbye. A topic that is reopened in the same instant must exceed it.

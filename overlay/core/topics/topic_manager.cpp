@@ -72,8 +72,11 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   const Order order = (known && !known->implicit ? known->contract : contract.value_or(Contract{})).order;
   if (taking.order && !gives(order, *taking.order)) return Errc::not_allowed;
   if (topics_.full() && !(known && topics_.find(known->tag))) return Errc::too_large;
+  // A new implicit topic spreads together with its first contact. Pattern subscribers that got the record
+  // without one would each begin a roster of their own.
+  const bool is_new_name = !known && !contract;
   const auto declared = peer_.directory.declare(
-      now, name, contract, peer_.active_links(),
+      now, name, contract, is_new_name ? Directory::Active{} : peer_.active_links(),
       [&](const TopicId& id) { return replicas_.placer().choose_first(now, id, name, *contract); }, peer_.fx);
   if (!declared) return declared.error();
   const TopicRecord& record = **declared;
@@ -84,7 +87,12 @@ Result<TopicTag, Errc> TopicManager::open_carrier(Time now, std::string_view nam
   if (use == Use::subscribe && !topic->uses.delivers()) RosterDriver::reset_interest(*topic, *wanted);
   if (taking.from_first_event && !topic->wants_events()) topic->multicast.want_history();
   topic->uses.add(use, taking.order);
+  if (is_new_name) {
+    topic->multicast.on_created(now);
+    peer_.directory.hold_back(tag);
+  }
   apply_uses(now, *topic);
+  if (is_new_name) peer_.directory.spread_held_back(now, peer_.active_links(), peer_.fx);
   return tag;
 }
 
@@ -130,6 +138,13 @@ void TopicManager::start_own_stream_after(Time now, TopicState& topic, Seq last)
   topic.own_stream.continue_after(last);
   if (topic.replication) topic.replication->settling.start_after(last);
   if (topic.replica()) replicas_.start_stream_after(topic, own, last);
+}
+
+// All peers release an expired record within seconds, so a pattern subscriber need not tell them that it
+// leaves. If the topic goes on after all, its record returns and the pattern joins again.
+void TopicManager::destroy_expired(Time now, TopicState& topic) {
+  if (topic.uses.matched() && topic.own_stream.empty() && !topic.roster().has_sponsor()) topic.role.leave();
+  destroy(now, topic);
 }
 
 void TopicManager::destroy(Time now, TopicState& topic) {
@@ -243,6 +258,7 @@ Result<bool, Errc> TopicManager::subscribe_pattern(Time now, std::string_view pa
                                                    std::optional<Order> order) {
   const auto added = patterns_.add(now, pattern, order);
   if (!added || !*added) return added;
+  rosters_.set_patterns(patterns_.texts(wire::entry_patterns_max));
   std::vector<TopicTag> matching;
   peer_.directory.each([&](const TopicRecord& record) {
     if (pattern_reaches(pattern, record.name)) matching.push_back(record.tag);
@@ -256,6 +272,7 @@ Result<bool, Errc> TopicManager::subscribe_pattern(Time now, std::string_view pa
 
 bool TopicManager::unsubscribe_pattern(Time now, std::string_view pattern, std::optional<Order> order) {
   if (!patterns_.remove(pattern, order)) return false;
+  rosters_.set_patterns(patterns_.texts(wire::entry_patterns_max));
   std::vector<TopicTag> matched;
   for (const auto& topic : topics_.all())
     if (topic->uses.matched()) matched.push_back(topic->tag);

@@ -67,6 +67,8 @@ class TopicManager {
   // Call this after the uses of a topic have changed. It destroys a topic that has no use left.
   void apply_uses(Time now, TopicState& topic);
   void destroy(Time now, TopicState& topic);
+  // The lease of an implicit topic has ended.
+  void destroy_expired(Time now, TopicState& topic);
   // This peer's next event in the topic gets the number after `last`.
   void start_own_stream_after(Time now, TopicState& topic, Seq last);
   [[nodiscard]] StreamEnds& stream_ends() { return stream_ends_; }

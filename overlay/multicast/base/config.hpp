@@ -53,6 +53,8 @@ struct MulticastConfig {
   std::size_t mesh_random = 6, mesh_small = 2,
               mesh_max = 12;            // ring neighbours come on top of the random ones
   std::size_t mesh_small_members = 16;  // up to so many members mesh_small is enough
+  // In a topic with pattern members, the frames that build the mesh may wait so long in the link's digest.
+  std::chrono::milliseconds mesh_shared_wait{400};
   Duration mesh_every = std::chrono::seconds{1};
   Duration mesh_ask_timeout = std::chrono::seconds{3};
   Duration mesh_back_off = std::chrono::seconds{10};  // after a refusal

@@ -96,7 +96,7 @@ std::optional<LinkId> FrontierSync::pick_partner(std::uint64_t round, Effects& f
   return partner;
 }
 
-void FrontierSync::compare(Time now, LinkId with, Effects& fx) {
+void FrontierSync::compare(Time now, LinkId with, Effects& fx, std::chrono::milliseconds wait) {
   if (!repairs()) return;
   // A member that does not receive events still advertises its own stream.
   if (!comparable()) return mesh_.tell_all(with, fx);
@@ -113,7 +113,8 @@ void FrontierSync::compare(Time now, LinkId with, Effects& fx) {
     unlisted_digest -= StreamSet::digest(stream, among);
     return true;
   });
-  fx.send(with, Flow::control, wire::Frontiers{context_.tag, unlisted_digest, recent.written(), {}});
+  fx.send_within(wait, with, Flow::control,
+                 wire::Frontiers{context_.tag, unlisted_digest, recent.written(), {}});
   fx.count(Counter::comparisons);
 }
 
@@ -167,7 +168,7 @@ void FrontierSync::on(Time now, const LinkInfo& from, const wire::Mesh& message,
   mesh_.on(now, from, message, fx);
   if (was_neighbour || !mesh_.has(from.id)) return;
   voucher_.on_neighbour(now);
-  if (requested) compare(now, from.id, fx);
+  if (requested) compare(now, from.id, fx, mesh_.building_wait());
 }
 
 // A frontier costs ten bytes and a comparison costs a round trip, so a few frontiers are simply sent.

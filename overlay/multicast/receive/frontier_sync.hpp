@@ -36,7 +36,7 @@ class FrontierSync {
   // Picks the link to compare with in this round. It may also dial a member for a later comparison.
   [[nodiscard]] std::optional<LinkId> pick_partner(std::uint64_t round, Effects& fx);
 
-  void compare(Time now, LinkId with, Effects& fx);
+  void compare(Time now, LinkId with, Effects& fx, std::chrono::milliseconds wait = {});
   void on(Time now, const LinkInfo& from, const wire::Frontiers& message, Effects& fx);
 
   // After each of these three, one end of the link may lack events, so frontiers are exchanged at once.

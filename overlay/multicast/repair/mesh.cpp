@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/multicast/repair/mesh.hpp"
 
+#include "overlay/base/mix.hpp"
 #include "overlay/base/mutant.hpp"
 #include "overlay/effects/home_relays.hpp"
 #include "overlay/roster/member_dial.hpp"
@@ -40,6 +41,11 @@ bool Mesh::asks(LinkId link) const {
   return n && !n->confirmed;
 }
 
+std::chrono::milliseconds Mesh::building_wait() const {
+  const bool can_wait = context_.roster.census().by_pattern > 0 && context_.roster.gone().empty();
+  return can_wait ? context_.config.mesh_shared_wait : std::chrono::milliseconds{0};
+}
+
 void Mesh::remember() {
   confirmed_.clear();
   for (const Neighbour& n : neighbours_)
@@ -62,7 +68,7 @@ bool Mesh::backs_off(Time now, const PeerId& peer) {
 void Mesh::on(Time now, const LinkInfo& from, const wire::Mesh& message, Effects& fx) {
   Neighbour* n = find(from.id);
   const auto answer = [&](wire::MeshVerb verb) {
-    fx.send(from.id, Flow::control, wire::Mesh{context_.tag, verb});
+    fx.send_within(building_wait(), from.id, Flow::control, wire::Mesh{context_.tag, verb});
   };
   const auto confirm = [&] {
     n->confirmed = true;
@@ -275,7 +281,7 @@ void Mesh::ask(Time now, const MemberRecord& member, Effects& fx) {
   }
   if (find(link->id)) return;
   neighbours_.push_back({.link = link->id, .peer = member.id, .asked = now});
-  fx.send(link->id, Flow::control, wire::Mesh{context_.tag, wire::MeshVerb::ask});
+  fx.send_within(building_wait(), link->id, Flow::control, wire::Mesh{context_.tag, wire::MeshVerb::ask});
 }
 
 void Mesh::on_link_up(Time now, const LinkInfo& link, Effects& fx) {
@@ -295,6 +301,18 @@ const MemberRecord* Mesh::random_linked() {
     relayed = member;
   }
   return relayed;
+}
+
+// The choice depends only on this peer and the members. All names under a pattern therefore get the same
+// mesh, need no further links, and share the digests of its links.
+void Mesh::ask_shared(Time now, std::size_t aim, Effects& fx) {
+  const auto ring = context_.roster.routers();
+  for (std::uint64_t draw = 0; draw < 2 * aim && neighbours_.size() + wished_.size() < aim; ++draw) {
+    const MemberRecord& member = *ring[rank_of(ring, mix(context_.own_place() + draw)) % ring.size()].record;
+    if (member.id != context_.self.id && (member.flags & wire::flag_guest) == 0 &&
+        !context_.roster.suspected(member.id) && !backs_off(now, member.id))
+      ask(now, member, fx);
+  }
 }
 
 // Roles change slowly and one step at a time: ring neighbours at once, then random ones up to the aim; what
@@ -318,6 +336,8 @@ void Mesh::care(Time now, Effects& fx) {
                                  : context_.config.mesh_random;
   const std::size_t aim = std::min(random + 2, roster.routers().size() - 1);
   std::erase_if(wished_, [&](const Wished& w) { return w.until <= now; });
+  if (roster.census().by_pattern > 0 && !accepts_no_connections(context_.self, context_.links))
+    ask_shared(now, aim, fx);
   for (int attempt = 0; attempt < 4 && neighbours_.size() + wished_.size() < aim; ++attempt) {
     // Half of them over links that exist, the others uniformly: a mesh of fingers alone would fall apart with
     // the tree.

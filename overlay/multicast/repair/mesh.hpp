@@ -53,6 +53,8 @@ class Mesh {
   [[nodiscard]] std::span<const LinkId> links() const { return confirmed_; }
   [[nodiscard]] bool has(LinkId link) const;
   [[nodiscard]] bool asks(LinkId link) const;  // and has no answer yet
+  // How long a frame that only builds the mesh may wait in the digest of its link.
+  [[nodiscard]] std::chrono::milliseconds building_wait() const;
   [[nodiscard]] Time next_deadline() const { return std::min(next_care_, pace_.next_deadline()); }
   void on_deadline(Time now, Effects& fx);
   // All frontiers to one link, whatever it knows.
@@ -88,6 +90,7 @@ class Mesh {
   [[nodiscard]] std::size_t knowing(StreamIndex stream, Seq upto) const;
   void ask(Time now, const MemberRecord& member, Effects& fx);
   [[nodiscard]] const MemberRecord* random_linked();
+  void ask_shared(Time now, std::size_t aim, Effects& fx);
   [[nodiscard]] bool backs_off(Time now, const PeerId& peer);
   [[nodiscard]] bool is_ring_neighbour(const PeerId& peer) const;
 

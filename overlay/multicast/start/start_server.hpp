@@ -35,6 +35,8 @@ class StartServer {
 
   void on(Time now, const LinkInfo& from, const wire::StartAsk& ask, Effects& fx) const;
 
+  // This peer has created the topic. For a moment, it knows where all streams begin, even as a publisher.
+  void on_created(Time now) { created_at_ = now; }
   // The peer has just joined through this member, so no other member knew of it earlier. Events may be sent
   // to it before its START_ASK arrives, so the answer uses a snapshot of the positions at this moment.
   void on_joiner(Time now, const PeerId& peer);
@@ -68,6 +70,7 @@ class StartServer {
   const Participation& participation_;
   std::vector<Snapshot> snapshots_;  // The oldest comes first.
   std::function<Seq(StreamIndex)> first_waiting_;
+  Time created_at_ = never;
   StartMark mark_;
   std::set<StreamTag> streams_beyond_mark_;
 };
