@@ -272,6 +272,7 @@ target_sources(boato PRIVATE
   core/dispatch/joined_history.cpp
   core/dispatch/older_rosters.cpp
   core/dispatch/topic_timers.cpp
+  core/dispatch/waiting_reads.cpp
   core/ended/ended_context.cpp
   core/ended/ended_streams.cpp
   core/ended/list_follower.cpp

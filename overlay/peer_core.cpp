@@ -141,6 +141,7 @@ void PeerCore::on_transfer(Time now, LinkId link, const LinkTransfer& transfer, 
 void PeerCore::on_persisted(Time now, const Persisted& answer) {
   const Step core = step(now);
   core->storage.on_persisted(now, answer);
+  core->router.on_persisted(now, answer.batch);
   core->finish_step(now);
 }
 

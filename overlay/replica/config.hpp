@@ -13,7 +13,9 @@ struct JournalConfig {
   std::size_t waiting_bytes_max = std::size_t{32} << 20;  // asked of the store and not answered
   std::size_t window_bytes = std::size_t{2} << 20;  // of them at the store: one commit syncs, and one gathers
   Duration idle_least = std::chrono::milliseconds{500};  // between two empty persists, which cost a sync each
-  Duration defer_for = std::chrono::milliseconds{2};     // a write that no receipt waits for
+  Duration defer_for = std::chrono::milliseconds{2};     // a write whose companion is on its way
+  // An announcement or a commit position waits so long for another write. The voters' logs can restore both.
+  Duration ride_for = std::chrono::milliseconds{250};
   Duration stalled_after = std::chrono::seconds{2};      // without an answer of the store
 };
 

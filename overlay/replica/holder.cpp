@@ -117,7 +117,7 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
   else  // No reader of a log asks the store for last values, so they must not outlive the retention.
     journal.append(log_, context_.id, context_.tag, kept.tag, batch, bytes, BatchKind::events,
                    !context_.numbered);
-  if (context_.deferred) journal.defer_last();
+  if (context_.deferred) journal.let_last_ride();
   if (context_.numbered) note_conditions(kept.tag, batch);
 }
 

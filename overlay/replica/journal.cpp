@@ -180,11 +180,13 @@ void Journal::on_deadline(Time now) {
 
 std::optional<Persist> Journal::take(Time now) {
   if (!is_urgent()) {
-    if (pending()) deferred_until_ = now + config_.defer_for;
+    if (std::exchange(timed_, ops_.size()) < ops_.size())
+      deferred_until_ =
+          std::min(deferred_until_, now + (riders_ == ops_.size() ? config_.ride_for : config_.defer_for));
     return std::nullopt;
   }
   idle_ = false;
-  deferred_ = 0;
+  deferred_ = riders_ = timed_ = 0;
   deferred_until_ = never;
   next_.number = PersistNumber{++numbers_};
   next_.since = now;
@@ -209,7 +211,7 @@ void Journal::fail() {
   failed_ = true;
   idle_ = false;
   due_ = deferred_until_ = never;
-  deferred_ = 0;
+  deferred_ = riders_ = timed_ = 0;
   ops_.clear();
   shares_.clear();
   next_ = {};

@@ -86,6 +86,14 @@ class Journal {
   void defer_last() {
     if (!is_last_held_) deferred_ = std::min(deferred_ + 1, ops_.size());
   }
+  // The same for an op that can wait for `ride_for`.
+  void let_last_ride() {
+    defer_last();
+    if (!is_last_held_) riders_ = std::min(riders_ + 1, deferred_);
+  }
+  [[nodiscard]] bool has_riders() const { return riders_ > 0; }
+  // The number of the persist that takes the ops so far.
+  [[nodiscard]] PersistNumber next_number() const { return PersistNumber{numbers_ + 1}; }
   // Every op goes into the next persist.
   void end_deferral();
   [[nodiscard]] bool has_room() const { return waiting_bytes_ < config_.waiting_bytes_max; }
@@ -108,7 +116,7 @@ class Journal {
   void flush(Time now, Effects& fx) {
     if (auto asked = take(now)) fx.persist(std::move(*asked));
   }
-  [[nodiscard]] bool pending() const { return is_urgent() || (!ops_.empty() && deferred_until_ == never); }
+  [[nodiscard]] bool pending() const { return is_urgent() || ops_.size() > timed_; }
   // Retention works with each persist: when an age is over and nothing was asked for, an empty one goes out.
   void set_due(Time now, Duration due);
   [[nodiscard]] Time next_deadline() const { return std::min(due_, deferred_until_); }
@@ -177,6 +185,8 @@ class Journal {
   std::uint64_t numbers_ = 0, dropped_in_ = 0;
   std::uint32_t slots_ = 0;
   std::size_t deferred_ = 0;  // of the ops
+  std::size_t riders_ = 0;    // of the deferred ops
+  std::size_t timed_ = 0;     // of the deferred ops; `deferred_until_` accounts for them
   Time due_ = never, deferred_until_ = never;
   bool idle_ = false;  // an empty persist is due
   bool failed_ = false, is_full_ = false, is_damaged_ = false;

@@ -97,7 +97,7 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   o.voter()->store_commit();  // It shares the write of the announcement.
   const bool stores_commit = o.voter()->records().size() > urgent;
   store_records(topic);
-  if (stores_commit) storage_.disk_journal().defer_last();
+  if (stores_commit) storage_.disk_journal().let_last_ride();
   if (!runs.empty()) announce(now, topic, runs);  // this can destroy the topic
 }
 

@@ -85,7 +85,7 @@ bool FrameRouter::on_frame(Time now, LinkId id, const Frame& frame) {
   const LinkInfo from = *link;  // a handler may change the link table
   opener_.before_frame(now, kind, in);
   Incoming incoming{now, from, frame, in, fields};
-  dispatch(kind, incoming);
+  if (!reads_.hold(now, from, frame, kind, in)) dispatch(kind, incoming);
   return true;
 }
 
@@ -100,7 +100,8 @@ void FrameRouter::route_loopback(Time now) {
       wire::Kind kind{};
       const bool opened = wire::open_frame(incoming.in, kind, incoming.fields);
       BOATO_CHECK(opened);
-      if (is_loopback_kind(kind)) dispatch(kind, incoming);
+      if (is_loopback_kind(kind) && !reads_.hold(now, self, frame, kind, incoming.in))
+        dispatch(kind, incoming);
     }
   }
 }
@@ -399,14 +400,21 @@ void FrameRouter::on_ended(Incoming& f) {
 void FrameRouter::on_list_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer) {
   if (!topic.lists_ended()) return;
   topics_.schedule_sequencer(topic);
-  for (const EndedState::Request& request : EndedStreams{now, peer_, topic}.on_read(wish, answer)) {
-    const LinkInfo* link = request.from.id == LinkId{} ? &request.from : peer_.links.find(request.from.id);
-    if (!link) continue;
-    const LinkInfo from = *link;
-    const Frame frame{request.bytes, request.body, false};
-    Incoming incoming{now, from, frame, wire::Cursor{frame.bytes}};
-    if (wire::Kind kind{}; wire::open_frame(incoming.in, kind, incoming.fields)) dispatch(kind, incoming);
-  }
+  for (const EndedState::Request& request : EndedStreams{now, peer_, topic}.on_read(wish, answer))
+    dispatch_late(now, request.from, {request.bytes, request.body, false});
+}
+
+void FrameRouter::on_persisted(Time now, PersistNumber write) {
+  for (const WaitingReads::Request& request : reads_.take(write))
+    dispatch_late(now, request.from, {request.bytes, {}, false});
+}
+
+void FrameRouter::dispatch_late(Time now, const LinkInfo& sender, const Frame& frame) {
+  const LinkInfo* link = sender.id == LinkId{} ? &sender : peer_.links.find(sender.id);
+  if (!link) return;
+  const LinkInfo from = *link;
+  Incoming incoming{now, from, frame, wire::Cursor{frame.bytes}};
+  if (wire::Kind kind{}; wire::open_frame(incoming.in, kind, incoming.fields)) dispatch(kind, incoming);
 }
 
 void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
@@ -491,7 +499,8 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::cursor_tell: return to<wire::CursorTell>(history_, f);
 
     case Kind::roster_join:
-      return f.fields < wire::width<wire::CohortJoin> ? to_roster<wire::RosterJoin>(f) : to_roster<wire::CohortJoin>(f);
+      return f.fields < wire::width<wire::CohortJoin> ? to_roster<wire::RosterJoin>(f)
+                                                      : to_roster<wire::CohortJoin>(f);
     case Kind::roster_welcome: return to_roster<wire::RosterWelcome>(f);
     case Kind::roster_page: return to_roster<wire::RosterPage>(f);
     case Kind::roster_fetch: return to_roster<wire::RosterFetch>(f);

@@ -9,6 +9,7 @@
 #include "overlay/core/directory/lease_keeper.hpp"
 #include "overlay/core/directory/name_lookup.hpp"
 #include "overlay/core/dispatch/history_router.hpp"
+#include "overlay/core/dispatch/waiting_reads.hpp"
 #include "overlay/core/fleet/fleet.hpp"
 #include "overlay/core/inspect/view_exchange.hpp"
 #include "overlay/core/leaves/sponsor.hpp"
@@ -74,6 +75,8 @@ class FrameRouter {
   void route_loopback(Time now);
   // The store has read a part of the list of ended streams, for which requests may wait.
   void on_list_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer);
+  // The store has synced a write, for which requests may wait.
+  void on_persisted(Time now, PersistNumber write);
 
   // Only a limited number of repairs is processed in one loop iteration. The others wait here.
   [[nodiscard]] const WaitingRepairs& repairs() const { return repairs_; }
@@ -95,6 +98,8 @@ class FrameRouter {
   };
 
   void dispatch(wire::Kind kind, Incoming& f);
+  // Handles a request that has waited, unless its link has ended.
+  void dispatch_late(Time now, const LinkInfo& sender, const Frame& frame);
   template <class M, class Handler>
   void to(Handler& handler, Incoming& f);
   template <class M>
@@ -152,6 +157,7 @@ class FrameRouter {
   Sponsor& sponsor_;
   DiskOutbox& outbox_;
   HistoryRouter history_;
+  WaitingReads reads_{topics_, storage_.disk_journal()};
   Farewell farewell_;
   WaitingRepairs repairs_;
   PublisherRates rates_{peer_.config.access};
