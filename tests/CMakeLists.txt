@@ -169,6 +169,8 @@ if(BOATO_BUILD_TESTS)
     sim/heap_test.cpp
     sim/long_faults_test.cpp
     sim/measures_test.cpp
+    sim/new_names_test.cpp
+    sim/ordered_writes_test.cpp
     sim/prompt_receipts_test.cpp
     sim/reachability_test.cpp
     sim/scenario_test.cpp
@@ -233,6 +235,7 @@ if(BOATO_BUILD_TESTS)
     core/duty_leader_test.cpp
     core/later_release_test.cpp
     core/lifecycle_test.cpp
+    core/link_digests_test.cpp
     core/long_partition_test.cpp
     core/many_topics_test.cpp
     core/prefix_test.cpp

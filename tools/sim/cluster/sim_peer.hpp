@@ -72,6 +72,8 @@ class SimPeer {
   // It has a record in the register, and is never a replica.
   void make_relay_node() { self_.role = NodeRole::relay; }
   void make_leaf();
+  // Other peers then take it for a release that lacks these flags.
+  void drop_flags(std::uint32_t flags) { self_.flags &= ~flags; }
   // It joins for one command, and accepts no connections.
   void make_guest();
   // The peer must be down for these two functions.

@@ -28,7 +28,11 @@ class Disk {
     std::uint64_t place = 0;
   };
 
-  void ask(Persist persist) { waiting_.push_back(std::move(persist)); }
+  void ask(Persist persist) {
+    waiting_.push_back(std::move(persist));
+    ++writes_;
+  }
+  [[nodiscard]] std::uint64_t writes() const { return writes_; }
   [[nodiscard]] bool idle() const { return waiting_.empty(); }
   // The oldest that was asked is on disk now.
   Persisted commit();
@@ -106,6 +110,7 @@ class Disk {
   std::map<TopicId, LogMeta> metas_;
   std::map<LogSlot, TopicId> slots_;  // of the process that runs
   std::deque<Persist> waiting_;
+  std::uint64_t writes_ = 0;
   std::uint64_t clock_ = 0;  // us in which somebody ran
   std::optional<Time> seen_;
   bool full_ = false, slow_ = false;

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+// An ordered event is one write at each replica, and readers do not wait for the writes that are put off.
+#include "tests/sim/true_answers.hpp"
+
+namespace boato::sim {
+namespace {
+
+class OrderedWrites : public TrueAnswers {
+ protected:
+  void SetUp() override {
+    device = site.add_device(false);
+    topic = open(device, "log", ordered);
+    publish(topic, "first");
+    site.pass(seconds{10});
+  }
+
+  std::uint32_t device = 0;
+  Result<Topic> topic{Errc::no_such};
+};
+
+TEST_F(OrderedWrites, AnEventIsOneWriteAtTheLeader) {
+  constexpr std::uint64_t events = 50;
+  std::vector<std::uint64_t> writes;
+  for (std::uint32_t node = 0; node < 3; ++node) writes.push_back(site.disks().find(node)->writes());
+
+  for (std::uint64_t i = 0; i < events; ++i) {
+    publish(topic, "next");
+    site.pass(milliseconds{50});
+  }
+
+  for (std::uint32_t node = 0; node < 3; ++node)
+    writes[node] = site.disks().find(node)->writes() - writes[node];
+  EXPECT_LE(std::ranges::min(writes), events + 1);
+  // A follower writes the payload early if the leader's entry is more than 2 ms behind it.
+  EXPECT_LE(std::ranges::max(writes), 2 * events + 1);
+}
+
+TEST_F(OrderedWrites, AReaderJustAfterAWriteNeedsNoSecondRequest) {
+  publish(topic, "second");
+  const Time called = site.now();
+
+  const Heard& heard = subscribe(device, "log", {.from = Start::beginning()});
+  ASSERT_TRUE(site.await([&] { return heard.history.has_value(); }));
+
+  EXPECT_THAT(heard.events, ElementsAre("first", "second"));
+  EXPECT_LT(site.now() - called, PastConfig{}.again_after / 2);
+}
+
+}  // namespace
+}  // namespace boato::sim
