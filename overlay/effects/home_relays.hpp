@@ -22,4 +22,8 @@ namespace boato {
 // The relays that such a peer keeps links to and names in its roster entries: the oldest, crowded ones last.
 [[nodiscard]] wire::RelayHints home_relays(const Self& self, const LinkTable& links);
 
+// This peer needs circuits, and a relay that may carry them is congested. A failed dial then says nothing
+// about its target.
+[[nodiscard]] bool is_behind_slow_relay(const LinkTable& links);
+
 }  // namespace boato

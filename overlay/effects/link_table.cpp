@@ -2,6 +2,7 @@
 #include "overlay/effects/link_table.hpp"
 
 #include "overlay/base/check.hpp"
+#include "overlay/effects/home_relays.hpp"
 
 #include <algorithm>
 
@@ -47,7 +48,8 @@ bool LinkTable::is_receiving(TopicTag topic) const {
 
 bool LinkTable::is_congested() const {
   const auto counts = [](const LinkInfo& link) { return link.congested && !link.leads_to_leaf(); };
-  return 2 * static_cast<std::size_t>(std::ranges::count_if(links_, counts)) > without_leaves();
+  return 2 * static_cast<std::size_t>(std::ranges::count_if(links_, counts)) > without_leaves() ||
+         is_behind_slow_relay(*this);
 }
 
 LinkInfo& LinkTable::add(const LinkUp& up, Time now) {

@@ -72,11 +72,18 @@ void RegisterGossip::spread(const std::set<PeerId>& changed, LinkId except) {
            (node.id == peer_.self.id && !node.up());
   };
   const Directory::Active active = peer_.active_links();
+  // A slow relay would carry one copy for each circuit, although it passes the change on itself.
+  const bool spares_relays = peer_.links.is_congested() && !peer_.leaving;
   std::vector<LinkId> links;
-  for (const LinkInfo& link : peer_.links.all())
-    if (link.id != except && !link.leads_to_leaf() && both_keep_register(peer_.self, link.flags) &&
-        (is_own_news || changed.contains(link.peer) || std::ranges::count(active, link.id) > 0))
+  for (const LinkInfo& link : peer_.links.all()) {
+    if (link.id == except || link.leads_to_leaf() || !both_keep_register(peer_.self, link.flags) ||
+        !(is_own_news || changed.contains(link.peer) || std::ranges::count(active, link.id) > 0))
+      continue;
+    if (spares_relays && link.relays > 0)
+      has_unannounced_ = true;
+    else
       links.push_back(link.id);
+  }
   std::vector<std::byte> statements;
   for (const PeerId& id : changed) {
     if (const NodeEntry& node = *peer_.nodes.find(id); !is_limited || is_urgent(node))

@@ -23,7 +23,9 @@ class CongestionWatch {
   void on_timer(Time now, Duration late);
   // Call it every second.
   void review(Time now);
-  [[nodiscard]] bool affects_all(Time now) const { return now < std::max(all_until_, starved_until_); }
+  [[nodiscard]] bool affects_all(Time now) const {
+    return now < std::max(all_until_, starved_until_) || is_behind_slow_relay_;
+  }
   [[nodiscard]] bool affects(Time now, const LinkInfo& link) const;
 
  private:
@@ -34,6 +36,7 @@ class CongestionWatch {
   std::map<LinkId, Time> until_;
   Time all_until_{}, starved_until_{};
   Time late_until_{};  // a leaky bucket of lateness
+  bool is_behind_slow_relay_ = false;
 };
 
 }  // namespace boato
