@@ -1,18 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Single runs for tools/bench/compare. Each returns its figures, with the CPU time and memory of its processes."""
+"""Single runs for compare and everyday. Each returns its figures, with the CPU time and memory of its processes."""
 import contextlib
 import json
 import os
+import platform
+import re
 import socket
 import subprocess
 import threading
 import time
 from collections.abc import Iterator
+from pathlib import Path
 from typing import IO, Any
 
 Figures = dict[str, Any]
 PATIENCE = 120
 TOPIC = "bench"
+OURS = {"boato": "pub", "boato-on-loop": "on-loop", "boato-unreliable": "unreliable"}
+# glibc and boato follow the first variable, and OpenSSL the second.
+WITHOUT_AVX512 = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-AVX512F,-AVX512VL", "OPENSSL_ia32cap": ":~0xc0230000"}
 
 
 class Failed(Exception):
@@ -63,6 +69,16 @@ def processes() -> Iterator[Processes]:
             group.wait(group.running[0])
 
 
+def hardware() -> str:
+    text = Path("/proc/cpuinfo").read_text()
+    model = re.search(r"model name\s*: (.*)", text)
+    features = [name for name in ("aes", "avx2", "avx512f", "vaes") if re.search(rf"\b{name}\b", text)]
+    if os.environ.get("GLIBC_TUNABLES") == WITHOUT_AVX512["GLIBC_TUNABLES"]:
+        features = [name for name in features if name != "avx512f"]
+    return (f"{model[1] if model else platform.machine()}, {len(os.sched_getaffinity(0))} cores "
+            f"({' '.join(features)}), Linux {platform.release()}")
+
+
 def make_certificates(folder: str) -> None:
     request = ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"]
     for words in (["-subj", "/CN=bench", "-keyout", "ca.key", "-out", "ca.pem"],
@@ -86,6 +102,12 @@ def run_program(command: list[str]) -> Figures:
     if not figures.get("complete"):
         raise Failed("events were lost, or the program failed")
     return figures | group.cost(figures.get("published", 0))
+
+
+def run_library(system: str, bin_folder: str, arguments: list[str]) -> Figures:
+    """Runs one publisher and its subscribers, which embed the library of a system."""
+    program, command = ("boato-bench", OURS[system]) if system in OURS else ("bench-peers", system)
+    return run_program([os.path.join(bin_folder, program), command, *arguments])
 
 
 def start_boato(group: Processes, boato: str, count: int, output: IO[bytes]) -> list[str]:

@@ -3,6 +3,7 @@
 // zenoh, and a bare TCP loop that seals 16 KiB records with ChaCha20-Poly1305 (what the encryption alone
 // leaves).
 #include "tools/bench/harness.hpp"
+#include "tools/bench/nats_connection.hpp"
 #include "tools/bench/zenoh_system.hpp"
 
 #include <sodium.h>
@@ -23,9 +24,6 @@
 
 #ifdef BENCH_ZMQ
 #include <zmq.h>
-#endif
-#ifdef BENCH_NATS
-#include <nats/nats.h>
 #endif
 
 namespace {
@@ -100,21 +98,6 @@ bench::System zmq_system(bool curve) {
 #endif
 
 #ifdef BENCH_NATS
-// `tls` is a folder with certificates, or empty for plain TCP.
-natsStatus connect_nats(natsConnection** connection, const std::string& address, const std::string& tls) {
-  natsOptions* options = nullptr;
-  natsOptions_Create(&options);
-  natsOptions_SetURL(options, address.c_str());
-  if (!tls.empty()) {
-    natsOptions_SetSecure(options, true);
-    natsOptions_LoadCATrustedCertificates(options, (tls + "/ca.pem").c_str());
-    natsOptions_SetExpectedHostname(options, "localhost");
-  }
-  const natsStatus status = natsConnection_Connect(connection, options);
-  natsOptions_Destroy(options);
-  return status;
-}
-
 bench::System nats_system(const std::string& tls) {
   bench::System system;
   system.name = tls.empty() ? "nats" : "nats-tls";
@@ -122,7 +105,7 @@ bench::System nats_system(const std::string& tls) {
                            const std::function<void()>& ready) {
     natsConnection* connection = nullptr;
     natsSubscription* subscription = nullptr;
-    if (connect_nats(&connection, address, tls) != NATS_OK) return;
+    if (bench::connect_nats(&connection, address, tls) != NATS_OK) return;
     if (natsConnection_SubscribeSync(&subscription, connection, "bench.*") != NATS_OK) return;
     natsSubscription_SetPendingLimits(subscription, -1, -1);
     natsConnection_Flush(connection);
@@ -150,7 +133,7 @@ bench::System nats_system(const std::string& tls) {
     }
     const std::string address = "nats://127.0.0.1:" + port;
     natsConnection* connection = nullptr;
-    for (int i = 0; i < 100 && connect_nats(&connection, address, tls) != NATS_OK; ++i)
+    for (int i = 0; i < 100 && bench::connect_nats(&connection, address, tls) != NATS_OK; ++i)
       std::this_thread::sleep_for(std::chrono::milliseconds{50});
     bool sent = false;
     if (connection) {
