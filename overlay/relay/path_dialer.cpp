@@ -23,6 +23,19 @@ constexpr std::size_t remembered_peers_max = 256;
 // A peer with relayed links allows for a search and a handshake over several slow hops.
 Duration attempt_within(bool has_relayed_links) { return has_relayed_links ? 20s : 7s; }
 
+Duration slowest_direct_rtt(const LinkTable& links) {
+  Duration slowest{0};
+  for (const LinkInfo& link : links.all())
+    if (link.relays == 0) slowest = std::max(slowest, link.rtt);
+  return slowest;
+}
+
+// A search and a handshake over two relays take about ten round trips of a link. The usual limit covers
+// those of half a second.
+Duration grace_for_long_links(const LinkTable& links) {
+  return 10 * (std::clamp<Duration>(slowest_direct_rtt(links), 500ms, path_rtt_max) - 500ms);
+}
+
 }  // namespace
 
 PathDialer::Attempt* PathDialer::find(const PeerId& peer) {
@@ -32,10 +45,7 @@ PathDialer::Attempt* PathDialer::find(const PeerId& peer) {
 
 // A direct link needs three round trips. The slowest direct link tells how long they may be.
 Duration PathDialer::direct_patience() const {
-  Duration slowest{0};
-  for (const LinkInfo& link : context_.links.all())
-    if (link.relays == 0) slowest = std::max(slowest, link.rtt);
-  return std::clamp(4 * slowest, direct_patience_min, direct_patience_max);
+  return std::clamp(4 * slowest_direct_rtt(context_.links), direct_patience_min, direct_patience_max);
 }
 
 void PathDialer::dial(Time now, const DialWish& wish) {
@@ -47,6 +57,7 @@ void PathDialer::dial(Time now, const DialWish& wish) {
   attempt.hurried = !attempt.dialing || std::ranges::count(were_relayed_, ring_place(wish.peer)) > 0;
   attempt.due = attempt.hurried || !wish.relays.empty() ? now : now + direct_patience();
   attempt.began = now;
+  attempt.grace = grace_for_long_links(context_.links);
   if (attempt.dialing) direct_.push_back(attempt.wish);
   attempts_.push_back(attempt);
 }
@@ -171,7 +182,7 @@ void PathDialer::on_circuit_down(Time now, LinkId link) {
 
 void PathDialer::report_failures(Time now) {
   std::erase_if(attempts_, [&](const Attempt& attempt) {
-    if (attempt.began + attempt_within(!upgrades_.empty()) > now &&
+    if (attempt.began + attempt.grace + attempt_within(!upgrades_.empty()) > now &&
         (attempt.dialing || attempt.stage != Stage::exhausted))
       return false;
     search_.cancel(now, attempt.wish.peer);
@@ -237,7 +248,8 @@ void PathDialer::on_deadline(Time now) {
 Time PathDialer::next_deadline() const {
   Time soonest = never;
   for (const Attempt& attempt : attempts_)
-    soonest = std::min({soonest, attempt.due, attempt.began + attempt_within(!upgrades_.empty())});
+    soonest =
+        std::min({soonest, attempt.due, attempt.began + attempt.grace + attempt_within(!upgrades_.empty())});
   return soonest;
 }
 

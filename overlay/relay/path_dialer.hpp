@@ -53,6 +53,7 @@ class PathDialer {
     Stage stage = Stage::waiting;
     Time due = never;
     Time began{};
+    Duration grace{};  // It extends the time limit of the attempt.
     wire::Path path{};
     LinkId circuit{};
     unsigned circuits = 0;

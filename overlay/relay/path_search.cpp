@@ -96,8 +96,7 @@ void PathSearch::ask(Time now, Query query, std::size_t fan_out) {
   context_.fx.send(query.awaited, Flow::control, message);
   // Where no relays are needed, waiting for every hop's round trip would only delay the news of a death.
   const int round_trips = budget_.relays_needed() ? depth : static_cast<int>(own);
-  query.until =
-      now + depth * search_hop_within + round_trips * std::min<Duration>(slowest, std::chrono::seconds{1});
+  query.until = now + depth * search_hop_within + round_trips * std::min(slowest, path_rtt_max);
   deadline_ = std::min(deadline_, query.until);
   queries_.push_back(std::move(query));
 }

@@ -13,6 +13,9 @@
 
 namespace boato {
 
+// Searches and dials allow for links with round trips up to this one. A longer sample is probably a pause.
+inline constexpr Duration path_rtt_max = std::chrono::milliseconds{2500};
+
 class PathSearch {
  public:
   struct Result {
