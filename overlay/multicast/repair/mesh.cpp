@@ -362,6 +362,25 @@ void Mesh::care(Time now, Effects& fx) {
     next_care_ = never;
   else if (neighbours_.size() >= aim)
     next_care_ = now + rng_.jitter(10 * context_.config.mesh_every);
+  else if (roster.routers().size() <= context_.config.mesh_small_members)
+    next_care_ = std::max(next_care_, next_candidate_at(now));
+}
+
+// A restarted member declines for each topic that it has not opened yet. Thousands of topics must not look
+// for another neighbour every second meanwhile.
+Time Mesh::next_candidate_at(Time now) const {
+  Time first = now + context_.config.mesh_back_off;
+  for (const RingMember& member : context_.roster.routers()) {
+    const PeerId& id = member.record->id;
+    const auto neighbour = std::ranges::find(neighbours_, id, &Neighbour::peer);
+    const auto declined = std::ranges::find(back_off_, id, &BackOff::peer);
+    if (neighbour != neighbours_.end()) {
+      if (!neighbour->confirmed) first = std::min(first, neighbour->asked + context_.config.mesh_ask_timeout);
+    } else if (id != context_.self.id) {
+      first = std::min(first, declined == back_off_.end() ? now : declined->until);
+    }
+  }
+  return first;
 }
 
 bool Mesh::satisfied(std::size_t aim) const {

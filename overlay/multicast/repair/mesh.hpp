@@ -83,6 +83,8 @@ class Mesh {
   [[nodiscard]] const Neighbour* find(LinkId link) const;
   void remember();
   void care(Time now, Effects& fx);
+  // When care() can next ask a member that is no neighbour.
+  [[nodiscard]] Time next_candidate_at(Time now) const;
   enum class Round : std::uint8_t { polite, full };
   void flush(Time now, Round round, Effects& fx);
   void give_up(LinkId link);
