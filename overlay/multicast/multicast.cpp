@@ -141,6 +141,19 @@ void Multicast::on_unreadable(const Duty& duty, Effects& fx) {
     send_log_.complete_unwanted({batch.first, batch.last()}, fx);
 }
 
+// Without a backlog, the HAVE cannot overtake the CAST. It therefore causes a PULL only if the CAST is lost.
+void Multicast::remind(const LinkInfo& child, const Duty& duty, Effects& fx) {
+  const wire::BatchView batch = wire::view_of(duty.batch.bytes());
+  const auto stream = context_.streams.find(StreamKey{batch.publisher, batch.incarnation});
+  if (!context_.reliable || !duty.is_last_hop || duty.list || child.backlog > 0 || child.congested ||
+      child.carries(context_.tag) || !stream || context_.streams[*stream].sparse())
+    return;
+  const Stream& own = context_.streams[*stream];
+  if (own.frontier() != batch.last()) return;  // A later event shows the hole.
+  fx.send(child.id, Flow::control,
+          wire::Have{context_.tag, SingleHaveEntry{own.tag(), own.frontier(), {}}.bytes()});
+}
+
 void Multicast::expect(Time now, StreamTag tag, Seq upto) {
   judge_->on_committed(tag, upto);
   if (const auto stream = sparse_.expect(now, tag))

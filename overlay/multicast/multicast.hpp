@@ -105,6 +105,8 @@ class Multicast {
   }
   [[nodiscard]] bool await_receipts(Seq upto) { return send_log_.await_receipts(upto); }
   void send_pending(Time now, Effects& fx) { sender_.send_pending(now, fx); }
+  // The child has not acknowledged the duty in time, and nobody else can bring it the batch.
+  void remind(const LinkInfo& child, const Duty& duty, Effects& fx);
   void reroute(Time now, Duty duty, Effects& fx) { sender_.reroute(now, std::move(duty), fx); }
   void on_acknowledged(const Duty& duty, Effects& fx) {
     send_log_.on_acknowledged(wire::view_of(duty.batch.bytes()), router_.selective(), fx);

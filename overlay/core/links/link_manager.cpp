@@ -233,6 +233,9 @@ void LinkManager::reassign_overdue(Time now) {
   peer_.casts.on_deadline(now, peer_.links, peer_.fx, overdue_);
   for (Overdue& overdue : overdue_) {
     peer_.membership.suspect_link(overdue.link);  // the next keep-alive may be seconds away
+    const LinkInfo* child = peer_.links.find(overdue.link);
+    if (TopicState* topic = child ? topics_.edit(overdue.duty.topic) : nullptr)
+      topic->multicast.remind(*child, overdue.duty, peer_.fx);
     reassign(now, overdue.duty);
   }
   overdue_.clear();
