@@ -246,6 +246,7 @@ target_sources(boato PRIVATE
   core/access/access_checks.cpp
   core/access/access_gossip.cpp
   core/access/read_guard.cpp
+  core/access/unsigned_guard.cpp
   core/base/named_members.cpp
   core/base/peer_context.cpp
   core/base/reach.cpp

@@ -132,7 +132,7 @@ int boato_peer_close(boato_peer* peer, int64_t timeout_ms);
 void boato_peer_free(boato_peer* peer);
 
 /* With options, it declares the topic. They are partitions, compact, and the keys of a [topics] table in the
- * configuration file, such as order, durability and retain_for. */
+ * configuration file, such as order, durability and retain_for. "signed=false" makes it unsigned. */
 int boato_topic_open(boato_peer* peer, const char* name, boato_options options, int64_t timeout_ms,
                      boato_topic** topic);
 /* Waits until so many other peers subscribe. */

@@ -175,7 +175,8 @@ struct Metric {
 // none of it. Reasons (names only grow; of overlay/effects/drop.hpp, which says what each counts): malformed,
 // forged, unknown_kind, no_topic, unwanted, stale, streams_full, window, hops, undeliverable, put_off, late,
 // hold_full, evicted, lost, roster_full, directory_full, views_full, link_lagging, queue_full, too_large,
-// subscription_full, topic_closed, bad_event, store_refused, not_allowed, over_rate, unconfirmed, rules_full.
+// subscription_full, topic_closed, bad_event, store_refused, not_allowed, over_rate, unconfirmed, rules_full,
+// unsigned_event.
 struct Dropped {
   std::string reason;          // "link_lagging"
   std::string topic;           // empty: none, or one that this peer has not heard of

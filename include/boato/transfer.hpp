@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A topic on disk to a file and back, for moving data between overlays and for keeping it. The file holds the
 // batches as their publishers signed them; whoever reads it needs to trust nobody who had it meanwhile.
+// The file of an unsigned topic proves nothing about its publishers, so no signed topic imports it.
 #pragma once
 
 #include <boato/peer.hpp>

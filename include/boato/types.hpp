@@ -54,6 +54,9 @@ enum class Order : std::uint8_t { none, fifo, causal, total, total_causal };
 enum class Durability : std::uint8_t { memory, disk };
 enum class Sequencer : std::uint8_t { decentralised, centralised };
 enum class Hold : std::uint8_t { none, cursors, checkpoint };
+// none: events carry no signature. Links still encrypt and authenticate, but a member that forwards or stores
+// an event could forge one.
+enum class Signing : std::uint8_t { publisher, none };
 // Which one of several members an event is for (Target::any).
 enum class Pick : std::uint8_t { random, nearest, least_loaded };
 
@@ -85,6 +88,8 @@ struct Contract {
   // A predicate on the attributes of nodes, such as "site = 'eu'". Only the nodes that match are replicas.
   // Empty: any storage node, or what `replicas.place` says. At most 1 KiB.
   std::string place{};
+  // It never changes. Signing::none cannot be combined with Hold::checkpoint.
+  Signing signing = Signing::publisher;
 
   // `retain_for`, with default_age as ten minutes.
   [[nodiscard]] Duration age_limit() const {
@@ -93,7 +98,7 @@ struct Contract {
   bool operator==(const Contract& other) const {
     const auto rest = [](const Contract& c) {
       return std::tie(c.reliability, c.order, c.durability, c.replicas, c.retain_bytes, c.retain_count,
-                      c.hold, c.sequencer, c.domain, c.min_replicas, c.note, c.place);
+                      c.hold, c.sequencer, c.domain, c.min_replicas, c.note, c.place, c.signing);
     };
     return age_limit() == other.age_limit() && rest(*this) == rest(other);
   }

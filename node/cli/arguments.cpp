@@ -296,6 +296,9 @@ void ArgumentParser::add_topic() {
   create->add_flag_callback(
       "--compact", [this] { args_.topic.contract["compact"] = true; },
       "retain only the newest event of each key; implies total order, and disk by default");
+  create->add_flag_callback(
+      "--unsigned", [this] { args_.topic.contract["signed"] = false; },
+      "do not sign events: it is faster, but a member that forwards or stores them could forge events");
   add_count<std::uint32_t>(create, "--partitions", args_.topic.partitions,
                            "create NAME/0 to NAME/K-1; pub and sub then use NAME")
       ->type_name("K");

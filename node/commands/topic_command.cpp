@@ -23,6 +23,8 @@ std::vector<std::vector<std::string>> contract_rows(const Json& item) {
                                              {"contract", contract_words(item)}};
   const auto contract = contract_from(item.value("contract", Json::object()));
   if (contract && !contract->note.empty()) rows.push_back({"note", printable(contract->note)});
+  if (contract && contract->signing == Signing::none)
+    rows.push_back({"signed", "no: a member that forwards or stores events could forge them"});
   return rows;
 }
 

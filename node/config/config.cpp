@@ -146,7 +146,7 @@ Result<void> Config::put_topic_field(const std::string& topic, const std::string
   if (field.empty()) return {};
   static const std::vector<std::string> fields{
       "reliability", "order",     "durability", "replicas",     "retain_for", "retain_bytes", "retain_count",
-      "hold",        "sequencer", "domain",     "min_replicas", "note",       "place"};
+      "hold",        "sequencer", "domain",     "min_replicas", "note",       "place",        "signed"};
   if (std::find(fields.begin(), fields.end(), field) == fields.end()) {
     return Error{Errc::bad_config,
                  origin + ": a contract has no field " + printable(field) + did_you_mean(field, fields)};

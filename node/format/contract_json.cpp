@@ -80,6 +80,12 @@ Result<void> read_field(const std::string& field, const Json& json, Contract& co
     if (json.is_boolean() || json == "true" || json == "false") return {};
     return Error{Errc::bad_config, "compact must be true or false"};
   }
+  if (field == "signed") {
+    if (!json.is_boolean() && json != "true" && json != "false")
+      return Error{Errc::bad_config, "signed must be true or false"};
+    contract.signing = json == true || json == "true" ? Signing::publisher : Signing::none;
+    return {};
+  }
   if (field == "place") {
     if (!json.is_string()) return Error{Errc::bad_config, "place needs a predicate, such as \"site = 'eu'\""};
     contract.place = json.get<std::string>();
@@ -134,6 +140,8 @@ Json to_json(const Contract& contract) {
             {"domain", contract.domain},
             {"min_replicas", contract.min_replicas}};
   if (is_compacted(contract)) json["compact"] = true;
+  // Programs of earlier releases refuse a contract with an unknown field.
+  if (contract.signing == Signing::none) json["signed"] = false;
   if (!contract.place.empty()) json["place"] = contract.place;
   if (!is_text(contract.note))
     json["note_b64"] = to_base64(contract.note);
@@ -185,6 +193,7 @@ std::string in_words(const Contract& contract) {
   else if (contract.hold != Hold::none)
     text.append(", hold ").append(word(hold_words, contract.hold));
   if (contract.sequencer == Sequencer::centralised) text += ", centralised";
+  if (contract.signing == Signing::none) text += ", unsigned";
   if (!contract.place.empty()) text += ", placed where " + printable(contract.place);
   if (!contract.domain.empty()) text += ", domain " + printable(contract.domain);
   return text;

@@ -45,6 +45,7 @@ function replicaCard(row) {
 function settingFacts(settings) {
   return facts(Object.entries(settings).map(([key, value]) => {
     const label = key.replace(/_us$/, "").replaceAll("_", " ");
+    if (key === "signed" && !value) return [label, "no: a member that forwards or stores events could forge them"];
     if (!value) return [label, ""];
     if (typeof value !== "number") return [label, value === true ? "yes" : String(value)];
     return [label, (key.endsWith("_us") ? duration : key.endsWith("bytes") ? bytes : count)(value)];

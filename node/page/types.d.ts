@@ -43,7 +43,7 @@ interface TopicRow extends Replicated {
   name: string; summary: string; members: number; receivers: number; events_per_s: Figure; lag: number;
 }
 interface TopicDetails extends TopicRow {
-  contract: Record<string, string | number>; number: number;
+  contract: Record<string, string | number | boolean>; number: number;
   cursors: { name: string; label: string; behind: number; owner: Named }[];
 }
 interface Member extends Named { subscribes: boolean; filter: string }

@@ -80,7 +80,8 @@ struct StreamName {
 };
 
 // Covers the name of a batch, its header and a checksum of its bytes. The header has the publisher's
-// signature, which the core has verified. Two batches with one digest therefore have the same events.
+// signature, which the core has verified. Two batches with one digest therefore have the same events. For an
+// unsigned batch that holds unless a member has forged one, which the topic's contract accepts.
 [[nodiscard]] Digest event_digest(const StreamName& stream, Seq first, std::uint16_t count, Bytes bytes);
 // It also accepts the digest of store format 1, which is a hash of all bytes.
 [[nodiscard]] bool has_digest(const StreamName& stream, Seq first, std::uint16_t count, Bytes bytes,

@@ -41,7 +41,8 @@ namespace boato {
   X(not_allowed)       /* events, statements and requests of a peer that is denied, or lacks the grant */ \
   X(over_rate)         /* events of a publisher that exceeds its rate: repair fetches them later */ \
   X(unconfirmed)       /* events that only one member has spoken of, and that nobody could supply */ \
-  X(rules_full)        /* access rules that the table has no room for */
+  X(rules_full)        /* access rules that the table has no room for */ \
+  X(unsigned_event)    /* unsigned events in a signed topic, or for a peer of an earlier release: the ends have different declarations */
 // clang-format on
 
 enum class DropReason : std::uint8_t {

@@ -5,6 +5,7 @@
 #include "overlay/membership/checkpoint_seal.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/membership/log_start.hpp"
+#include "overlay/wire/contract.hpp"
 
 #include <algorithm>
 
@@ -19,11 +20,18 @@ std::optional<std::string> declared_by(const Crypto& crypto, const Directory& di
   if (!fresh) return std::nullopt;
   const TopicRecord* live = directory.find(fresh->name);
   const bool replaces = live && live->life < fresh->life;
-  if (!replaces && (fresh->implicit || is_declared_by_use(fresh->name))) return std::nullopt;
+  const bool is_free =
+      fresh->implicit || (is_declared_by_use(fresh->name) && !wire::is_unsigned(fresh->contract));
+  if (!replaces && is_free) return std::nullopt;
   return fresh->name;
 }
 
 }  // namespace
+
+bool declares_unsigned(const Crypto& crypto, const wire::StatementView& statement) {
+  const auto record = decode_genesis(crypto, statement);
+  return record && wire::is_unsigned(record->contract);
+}
 
 std::optional<std::string> administered_by(const Crypto& crypto, const Directory& directory,
                                            const TopicRecord* record, const wire::StatementView& statement) {

@@ -21,4 +21,7 @@ using AdministerCheck = std::function<bool(Time now, const PeerId& issuer, std::
                                                          const TopicRecord* record,
                                                          const wire::StatementView& statement);
 
+// Whether the statement is the creation record of an unsigned topic.
+[[nodiscard]] bool declares_unsigned(const Crypto& crypto, const wire::StatementView& statement);
+
 }  // namespace boato

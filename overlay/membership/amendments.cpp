@@ -116,7 +116,7 @@ DecodedUpdate decode_update(const TopicRecord& record, const wire::StatementView
   contract.retain_bytes = update.retain_bytes;
   contract.retain_count = update.retain_count;
   contract.replicas = update.replicas;
-  if (statement.version >= compacting_version && may_change_cleanup(contract))
+  if (statement.version >= compacting_version && may_change_cleanup(contract) && !wire::is_unsigned(contract))
     contract = compacted(std::move(contract), updated_policy(statement.body));
   if (!wire::is_contract(contract)) return {};
   return {std::make_unique<const ContractUpdate>(

@@ -269,10 +269,12 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
   bool whole = false;
   Merge worst = Merge::same;
   // Records outlive their issuers' grants. A peer accepts those of unknown names while it joins, and from a
-  // sender that could have declared them itself.
+  // sender that could have declared them itself. An unsigned topic needs such a sender, because any other
+  // could then forge the events of a topic that is signed everywhere else.
   const bool is_new = !at(m.topic);
-  const auto is_introduced = [&](const auto& name) {
-    return is_new && (!compared_ || from.is_parent || may_administer_(now, from.peer, name));
+  const auto is_introduced = [&](const auto& name, const wire::StatementView& statement) {
+    return is_new && (may_administer_(now, from.peer, name) ||
+                      ((!compared_ || from.is_parent) && !declares_unsigned(*self_.crypto, statement)));
   };
   // What a peer fetches to catch up is rarely news to its neighbours.
   const bool catches_up = !at(m.topic) && fetches_.size() > config_.push_unasked_max && fetching(m.topic);
@@ -291,10 +293,11 @@ void Directory::merge_push(Time now, const LinkInfo& from, const wire::TopicPush
     whole = whole || statement.type == wire::StatementType::topic_genesis;
     if (const auto name =
             may_administer_ ? administered_by(*self_.crypto, *this, record, statement) : std::nullopt;
-        name && !(is_introduced(*name) && (record || !find(*name))) &&
+        name && !(is_introduced(*name, statement) && (record || !find(*name))) &&
         !may_administer_(now, statement.issuer, *name) &&
         !(statement.type == wire::StatementType::topic_history && may_store_(now, statement.issuer, *name))) {
       fx.drop(DropReason::not_allowed, m.topic, statement.issuer);
+      has_refused_unsigned_ = has_refused_unsigned_ || declares_unsigned(*self_.crypto, statement);
     } else if (statement.type == wire::StatementType::topic_genesis) {
       merged = merge_genesis(statement, m.topic, n == 0 ? standing : Standing::equal);
       if (merged == Merge::changed && !record && at(m.topic)->implicit) leases_.grant(now, m.topic, lease);

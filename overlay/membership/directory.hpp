@@ -99,6 +99,10 @@ class Directory {
   void on_storage_nodes_changed(Time now) {
     if (std::exchange(has_refused_declaration_, false)) next_compare_ = std::min(next_compare_, now);
   }
+  // An unsigned topic may have been refused only because its creator's grant had not arrived.
+  void on_rules_changed(Time now) {
+    if (std::exchange(has_refused_unsigned_, false)) next_compare_ = std::min(next_compare_, now);
+  }
   void set_nodes_absent(bool absent) { nodes_absent_ = absent; }
   // Merges a record that this peer stored: its genesis, configurations and tombstone. Invalid parts are
   // skipped.
@@ -268,7 +272,7 @@ class Directory {
   TopicTag held_back_;
   RestoredTopic restored_;
   NodeTest names_storage_node_;
-  bool has_refused_declaration_ = false;
+  bool has_refused_declaration_ = false, has_refused_unsigned_ = false;
   bool is_catching_up_ = false;
   bool nodes_absent_ = false;
   bool compared_ = false, exchanged_ = false;

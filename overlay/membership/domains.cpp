@@ -16,7 +16,8 @@ bool inherits(const Contract& said, const Contract& domain) {
          agrees(&Contract::replicas) &&
          (said.age_limit() == unsaid.age_limit() || said.age_limit() == domain.age_limit()) &&
          agrees(&Contract::retain_bytes) && agrees(&Contract::retain_count) && agrees(&Contract::hold) &&
-         agrees(&Contract::sequencer) && agrees(&Contract::min_replicas) && agrees(&Contract::note);
+         agrees(&Contract::sequencer) && agrees(&Contract::min_replicas) && agrees(&Contract::note) &&
+         agrees(&Contract::signing);
 }
 
 // A name under a prefix topic can be declared only with the contract that it has already.

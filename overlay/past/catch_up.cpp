@@ -282,7 +282,7 @@ void CatchUp::on_expired(Time now, const StreamSpan& span, bool is_floor) {
 
 bool CatchUp::store(Time now, const LinkInfo& from, const EventRef& body, bool is_verified, Effects& fx) {
   const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
-  if (!batch) return false;
+  if (!batch || (batch->is_unsigned() && context_.signing != Signing::none)) return false;
   const StreamTag stream =
       wire::stream_tag(*context_.self.crypto, context_.topic, batch->publisher, batch->incarnation);
   const SeqRange events{batch->first, batch->last()};
@@ -291,7 +291,7 @@ bool CatchUp::store(Time now, const LinkInfo& from, const EventRef& body, bool i
   std::optional<SeqRange>& values = need->second.last_values;
   const bool is_value = values && values->holds(events.last) && place_ == 0;
   const bool is_missing = context_.log.lacks(stream, events);
-  if ((is_value || is_missing) && !is_verified && from.peer != batch->publisher) {
+  if ((is_value || is_missing) && !batch->is_unsigned() && !is_verified && from.peer != batch->publisher) {
     fx.count(Counter::signatures_checked);
     if (!wire::signature_holds(*context_.self.crypto, context_.self.network, context_.topic, *batch))
       return false;

@@ -30,6 +30,7 @@ class CatchUp {
     Journal& journal;
     bool reads_history = true;  // False: the replicas only keep recent events in memory, and answer PULL.
     bool has_values = true;     // Keys and times to live affect the retention.
+    Signing signing = Signing::publisher;
   };
   // Numbers of events.
   struct Progress {

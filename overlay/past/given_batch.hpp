@@ -15,12 +15,14 @@ namespace boato {
 
 // Returns nothing for a malformed or forged batch. The signature is not checked again for a batch of a
 // verified frame, of this peer's own store or of the sender itself. A placeholder has no signature.
+// An unsigned batch is valid only in an unsigned topic.
 [[nodiscard]] inline std::optional<wire::BatchView> parse_given_batch(const Self& self, const TopicId& topic,
-                                                                      const LinkInfo& from,
+                                                                      Signing signing, const LinkInfo& from,
                                                                       const wire::PastGive& give,
                                                                       const EventRef& body, Effects& fx) {
   const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
   if (!batch) return std::nullopt;
+  if (batch->is_unsigned()) return signing == Signing::none ? std::optional{*batch} : std::nullopt;
   if (!give.is_verified && from.id != LinkId{} && from.peer != batch->publisher &&
       !wire::is_placeholder(*batch)) {
     fx.count(Counter::signatures_checked);

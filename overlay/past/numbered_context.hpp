@@ -34,6 +34,7 @@ struct NumberedContext {
   LostUpto lost_upto{};
   std::function<bool(Time now, std::uint64_t number)> is_unannounced{};
   std::function<IndexedLog()> indexed_log = [] { return IndexedLog{}; };
+  Signing signing = Signing::publisher;
 };
 
 }  // namespace boato

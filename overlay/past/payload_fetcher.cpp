@@ -183,7 +183,8 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
                                     : buffer_.add_expired(stream, {next(span.from), span.upto});
   }
   if (body.size() > 0) {
-    const auto batch = parse_given_batch(context_.self, context_.topic, from, give, body, fx);
+    const auto batch =
+        parse_given_batch(context_.self, context_.topic, context_.signing, from, give, body, fx);
     if (!batch) return false;
     fx.count(Counter::events_pulled, batch->count);
     answer_has_news_ |=

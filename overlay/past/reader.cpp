@@ -136,7 +136,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
       parts_->pages.on_omitted(now, span, is_filtered, fx);
   }
   if (body.size() > 0) {
-    const auto batch = parse_given_batch(state_.self, state_.topic, from, give, body, fx);
+    const auto batch = parse_given_batch(state_.self, state_.topic, state_.signing, from, give, body, fx);
     if (!batch) return false;
     if (is_value)
       parts_->values.on_value(*batch, body, give.place, fx);

@@ -27,6 +27,7 @@ struct ReaderContext {
   std::string where{};                      // Replicas may omit the events that this predicate rejects.
   Outlets* causal = nullptr;                // It is set in a causal topic, and learns what was delivered.
   LostUpto lost_upto{};
+  Signing signing = Signing::publisher;
 };
 
 struct ReaderState : ReaderContext {

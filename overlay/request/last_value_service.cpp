@@ -3,6 +3,7 @@
 
 #include "overlay/membership/directory.hpp"
 #include "overlay/roster/roster.hpp"
+#include "overlay/wire/contract.hpp"
 #include "overlay/wire/preview.hpp"
 
 #include <algorithm>
@@ -47,7 +48,14 @@ std::uint64_t LastValueService::collect(Time now, TopicTag topic) {
 
 std::vector<LastValueStore::Values> LastValueService::values(TopicTag topic) {
   harvest();
+  forget_unsigned_if_signed(topic);
   return store_.values(topic);
+}
+
+void LastValueService::forget_unsigned_if_signed(TopicTag topic) {
+  if (const TopicRecord* record = core_.directory().find(topic);
+      !record || !wire::is_unsigned(record->contract))
+    store_.evict_unsigned(topic);
 }
 
 void LastValueService::harvest() {
@@ -95,10 +103,14 @@ void LastValueService::on_value(const PeerId& from, std::uint64_t query, Bytes b
   if (at == queries_.end() || !at->second.awaited.contains(from)) return;
   if (batch.empty()) return static_cast<void>(at->second.awaited.erase(from));
   const TopicRecord* topic = core_.directory().find(at->second.topic);
+  forget_unsigned_if_signed(at->second.topic);
   const auto parsed = wire::parse_batch(batch, wire::payload_bytes_limit);
   const Self& self = core_.self();
+  if (parsed && parsed->is_unsigned() && from != parsed->publisher &&
+      !core_.may_read(from, at->second.topic, batch))
+    return;
   if (topic && parsed && store_.has_news(topic->tag, *parsed) && core_.may_publish(*topic, *parsed) &&
-      wire::signature_holds(*self.crypto, self.network, topic->id, *parsed))
+      wire::is_authentic(*self.crypto, self.network, topic->id, topic->contract.signing, *parsed))
     store_.add(topic->tag, *parsed, batch);
 }
 

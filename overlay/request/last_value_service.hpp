@@ -45,6 +45,8 @@ class LastValueService {
 
   // Moves new events from the event cache to the store. Publishing and receiving thus do no extra work.
   void harvest();
+  // A signed declaration may have replaced an unsigned one.
+  void forget_unsigned_if_signed(TopicTag topic);
   void on_value(const PeerId& from, std::uint64_t query, Bytes batch);
   void advance(std::uint64_t number, Query& query);
 

@@ -60,6 +60,7 @@ void LastValueStore::add(TopicTag topic, const wire::BatchView& batch, Bytes byt
     ++kept;
   }
   if (kept == 0) return;
+  if (batch.is_unsigned()) with_unsigned_.insert(topic);
   batches_.emplace(id, Batch{topic, {bytes.begin(), bytes.end()}, kept});
   bytes_ += bytes.size() + kept * last_value_overhead;
   while (bytes_ > bytes_max && batches_.size() > 1) {
@@ -107,6 +108,16 @@ void LastValueStore::forget_if(const std::function<bool(TopicTag)>& closed) {
     if (closed(batch.topic)) unused.push_back(id);
   for (const std::uint64_t id : unused) evict(id);
   std::erase_if(evicted_, closed);
+  std::erase_if(with_unsigned_, closed);
+}
+
+void LastValueStore::evict_unsigned(TopicTag topic) {
+  if (with_unsigned_.erase(topic) == 0) return;
+  evicted_.insert(topic);
+  std::vector<std::uint64_t> unsigned_batches;
+  for (const auto& [id, batch] : batches_)
+    if (batch.topic == topic && wire::is_unsigned(batch.bytes)) unsigned_batches.push_back(id);
+  for (const std::uint64_t id : unsigned_batches) evict(id);
 }
 
 }  // namespace boato

@@ -31,6 +31,8 @@ class LastValueStore {
   // Each publisher's batches are in stream order.
   [[nodiscard]] std::vector<Values> values(TopicTag topic) const;
   void forget_if(const std::function<bool(TopicTag)>& closed);
+  // The topic's values count as incomplete if it had unsigned ones.
+  void evict_unsigned(TopicTag topic);
   [[nodiscard]] bool has_evicted(TopicTag topic) const { return evicted_.contains(topic); }
   [[nodiscard]] bool empty() const { return batches_.empty(); }
 
@@ -57,6 +59,7 @@ class LastValueStore {
   std::map<Key, Value> values_;
   std::map<std::uint64_t, Batch> batches_;  // by arrival
   std::set<TopicTag> evicted_;
+  std::set<TopicTag> with_unsigned_;  // These topics may have unsigned batches.
   std::uint64_t last_batch_ = 0;
   std::size_t bytes_ = 0;
 };

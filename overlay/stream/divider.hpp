@@ -8,6 +8,7 @@
 #include "overlay/base/slab.hpp"
 #include "overlay/stream/stream_key.hpp"
 #include "overlay/wire/hash_tree.hpp"
+#include "overlay/wire/unsigned_slicer.hpp"
 
 #include <algorithm>
 #include <vector>
@@ -18,7 +19,10 @@ class Divider {
  public:
   // Before cut(): a batch that is divisible(). It stays where it is meanwhile.
   void begin(const Crypto& crypto, const wire::BatchView& batch) {
-    tree_.read(crypto, batch);
+    if (batch.is_unsigned())
+      slicer_.read(batch);
+    else
+      tree_.read(crypto, batch);
     batch_ = batch;
     left_ = batch.count;
   }
@@ -26,7 +30,8 @@ class Divider {
   [[nodiscard]] EventRef cut(SlabPool& slabs, SeqRange run) {
     const auto index = static_cast<std::size_t>(run.first.raw() - batch_.first.raw());
     const auto count = static_cast<std::size_t>(run.count());
-    const std::size_t bytes = tree_.piece_bytes(index, count);
+    const std::size_t bytes =
+        batch_.is_unsigned() ? slicer_.piece_bytes(index, count) : tree_.piece_bytes(index, count);
     if (!slab_ || slab_.capacity() - used_ < bytes) {
       // Room for as many pieces of this size as can follow, but for a large batch not all at once.
       slab_ = slabs.take(std::max(bytes, std::min(slab_bytes, bytes * (left_ / count + 1))));
@@ -34,7 +39,10 @@ class Divider {
     }
     left_ -= std::min(left_, count);
     ByteWriter out{std::span{slab_.data() + used_, bytes}};
-    tree_.write_piece(index, count, out);
+    if (batch_.is_unsigned())
+      slicer_.write_piece(index, count, out);
+    else
+      tree_.write_piece(index, count, out);
     BOATO_CHECK(out.ok() && out.left() == 0);
     EventRef piece = slab_.slice(used_, static_cast<std::uint32_t>(bytes));
     used_ += static_cast<std::uint32_t>(bytes);
@@ -42,7 +50,7 @@ class Divider {
   }
   void end() { slab_ = SlabRef{}; }
 
-  // Whether the signature of a batch that is not flat holds. `asked`: that was not known, and was computed.
+  // Whether the signature of a tree or a piece holds. `asked`: that was not known, and was computed.
   // Not between begin() and end().
   [[nodiscard]] bool signature_holds(const Crypto& crypto, const NetworkId& network, const TopicId& topic,
                                      const wire::BatchView& batch, bool& asked) {
@@ -62,6 +70,7 @@ class Divider {
   static constexpr std::size_t roots_max =
       128;  // x 152 B, in topics where events travel alone; newer ones win
   wire::HashTree tree_;
+  wire::UnsignedSlicer slicer_;
   wire::BatchView batch_;
   SlabRef slab_;
   std::uint32_t used_ = 0;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 namespace boato::wire {
 namespace {
@@ -30,6 +31,16 @@ std::array<std::byte, signed_bytes> what_is_signed(const NetworkId& network, con
   w.bytes(view(batch.root));
   BOATO_CHECK(w.ok() && w.left() == 0);
   return out;
+}
+
+// Moves what an unsigned batch has in place of a signature to the view's fields. False: it is malformed.
+bool read_unsigned_fields(BatchView& batch) {
+  const std::uint8_t may_be_cut = std::exchange(batch.signature[0], 0);
+  batch.may_be_cut = may_be_cut == 1;
+  batch.before = std::exchange(batch.signature[1], 0);
+  batch.after = std::exchange(batch.signature[2], 0);
+  return may_be_cut <= 1 && batch.signature == Signature{} && batch.total() <= batch_events_max &&
+         (batch.may_be_cut || batch.total() == batch.count);
 }
 
 }  // namespace
@@ -64,9 +75,9 @@ Result<BatchView, Errc> parse_header(Bytes bytes) {
   batch.incarnation = Incarnation{in.be<std::uint64_t>()};
   batch.first = Seq{in.be<std::uint64_t>()};
   in.array(batch.signature);
-  if (!in.ok() || format != batch_format || batch.kind < BatchKind::flat || batch.kind > BatchKind::piece)
-    return Errc::bad_name;
+  if (!in.ok() || format != batch_format || batch.kind > BatchKind::piece) return Errc::bad_name;
   if (batch.count == 0 || batch.count > batch_events_max) return Errc::bad_name;
+  if (batch.is_unsigned() && !read_unsigned_fields(batch)) return Errc::bad_name;
   if (batch.kind == BatchKind::piece) {
     batch.before = in.be<std::uint8_t>();
     batch.after = in.be<std::uint8_t>();
@@ -118,6 +129,11 @@ Bytes events_of(Bytes batch) {
   return batch.subspan(batch_header_bytes + 2 + 32 * path_hashes(before, count, before + count + after));
 }
 
+bool is_unsigned(Bytes batch) {
+  return batch.size() >= batch_header_bytes && std::to_integer<std::uint8_t>(batch[0]) == batch_format &&
+         BatchKind{std::to_integer<std::uint8_t>(batch[1])} == BatchKind::unsigned_;
+}
+
 bool holds(Bytes batch, Bytes other, Seq seq) {
   const std::uint64_t first = first_of(batch).raw();
   return seq.raw() >= first && seq.raw() - first < get_be<std::uint16_t>(batch.data() + 2) &&
@@ -137,7 +153,10 @@ void write_header(const BatchView& batch, ByteWriter& out) {
   out.bytes(view(batch.publisher));
   out.be(batch.incarnation.raw());
   out.be(batch.first.raw());
-  out.bytes(view(batch.signature));
+  const Signature signature =
+      batch.is_unsigned() ? Signature{static_cast<std::uint8_t>(batch.may_be_cut), batch.before, batch.after}
+                          : batch.signature;
+  out.bytes(view(signature));
 }
 
 void BatchBuilder::hash(const Crypto& crypto, std::span<BatchBuilder* const> batches) {
@@ -189,16 +208,33 @@ BatchBuilder BatchBuilder::with_ext(Bytes ext, SlabRef slab, std::uint32_t begin
   return copy;
 }
 
-void BatchBuilder::sign(const Stamp& stamp) {
+BatchView BatchBuilder::header_of(const Stamp& stamp, BatchKind kind) const {
   BOATO_CHECK(count_ > 0);
-  divisible_ = stamp.divisible && count_ > 1;
   BatchView batch;
-  batch.kind = divisible_ ? BatchKind::tree : BatchKind::flat;
+  batch.kind = kind;
   batch.count = count_;
   batch.publisher = stamp.publisher;
   batch.incarnation = stamp.incarnation;
   batch.first = stamp.first;
   batch.events = events();
+  return batch;
+}
+
+void BatchBuilder::put_header(const BatchView& header) {
+  ByteWriter out{{slab_.data() + begin_, batch_header_bytes}};
+  write_header(header, out);
+  BOATO_CHECK(out.ok() && out.left() == 0);
+}
+
+EventRef BatchBuilder::release() {
+  EventRef result = slab_.slice(begin_, size_ - begin_);
+  *this = BatchBuilder{};
+  return result;
+}
+
+void BatchBuilder::sign(const Stamp& stamp) {
+  divisible_ = stamp.divisible && count_ > 1;
+  BatchView batch = header_of(stamp, divisible_ ? BatchKind::tree : BatchKind::flat);
   SignedRoot root{batch.publisher, batch.incarnation, batch.first, batch.count, false, {}, {}};
   if (divisible_ || !root_)
     root = signed_root(*stamp.crypto, batch);
@@ -206,17 +242,20 @@ void BatchBuilder::sign(const Stamp& stamp) {
     root.root = *root_;
   const auto message = what_is_signed(*stamp.network, *stamp.topic, root);
   stamp.crypto->sign(*stamp.secret, message, batch.signature);
-  ByteWriter out{{slab_.data() + begin_, batch_header_bytes}};
-  write_header(batch, out);
-  BOATO_CHECK(out.ok() && out.left() == 0);
+  put_header(batch);
   signed_ = true;
 }
 
 EventRef BatchBuilder::finish(const Stamp& stamp) {
   if (!signed_ || (stamp.divisible && !divisible_ && count_ > 1)) sign(stamp);
-  EventRef result = slab_.slice(begin_, size_ - begin_);
-  *this = BatchBuilder{};
-  return result;
+  return release();
+}
+
+EventRef BatchBuilder::finish_unsigned(const Stamp& stamp) {
+  BatchView batch = header_of(stamp, BatchKind::unsigned_);
+  batch.may_be_cut = stamp.divisible && count_ > 1;
+  put_header(batch);
+  return release();
 }
 
 SignedRoot signed_root(const Crypto& crypto, const BatchView& batch, HashTree& tree) {
@@ -246,7 +285,19 @@ bool signature_holds(const Crypto& crypto, const NetworkId& network, const Topic
 
 bool signature_holds(const Crypto& crypto, const NetworkId& network, const TopicId& topic,
                      const BatchView& batch) {
-  return signature_holds(crypto, network, topic, signed_root(crypto, batch));
+  return !batch.is_unsigned() && signature_holds(crypto, network, topic, signed_root(crypto, batch));
+}
+
+bool is_authentic(const Crypto& crypto, const NetworkId& network, const TopicId& topic, Signing signing,
+                  const BatchView& batch) {
+  return batch.is_unsigned() ? signing == Signing::none : signature_holds(crypto, network, topic, batch);
+}
+
+EventRef signed_copy(const BatchView& batch, const BatchBuilder::Stamp& stamp, SlabPool& slabs) {
+  BatchBuilder copy{slabs.take(batch_header_bytes + batch.events.size())};
+  EventCursor events{batch.events};
+  for (EventView event; events.next(event);) BOATO_CHECK(copy.add(event));
+  return copy.finish(stamp);
 }
 
 StreamTag stream_tag(const Crypto& crypto, const TopicId& topic, const PeerId& publisher,

@@ -14,6 +14,8 @@
 // its events. Kind 3 (piece): events that were cut out, a batch like any other. `sig` is that of the whole; n
 // and first_seq are the piece's own. Before its events stand
 //   | events of the whole before it u8 | and behind it u8 | path, n x 32 |
+// Kind 0 (unsigned), only in unsigned topics: a whole batch or a slice of one. In place of `sig` it has
+//   | 1 if it may be cut, else 0 | events of the whole before it u8 | and behind it u8 | zeros 61 |
 #pragma once
 
 #include <boato/result.hpp>
@@ -54,12 +56,16 @@ struct BatchView {
   Seq first;  // first.raw() + count - 1 does not wrap
   Signature signature{};
   Bytes events;
-  std::uint8_t before = 0, after = 0;  // of a piece: other events under the same signature
+  std::uint8_t before = 0, after = 0;  // of a piece or an unsigned slice: the other events of the whole
   Bytes path;
+  bool may_be_cut = false;  // of an unsigned batch; a signed one says so by its kind
+  [[nodiscard]] bool is_unsigned() const { return kind == BatchKind::unsigned_; }
   [[nodiscard]] Seq last() const { return Seq{first.raw() + count - 1}; }
   [[nodiscard]] std::size_t total() const { return std::size_t{before} + count + after; }
   // Some of its events can be cut out.
-  [[nodiscard]] bool divisible() const { return kind != BatchKind::flat && count > 1; }
+  [[nodiscard]] bool divisible() const {
+    return count > 1 && (is_unsigned() ? may_be_cut : kind != BatchKind::flat);
+  }
 };
 
 struct EventView {
@@ -78,6 +84,7 @@ struct EventView {
 [[nodiscard]] BatchView view_of(Bytes batch);  // reads only the header
 [[nodiscard]] Seq first_of(Bytes batch);
 [[nodiscard]] Bytes events_of(Bytes batch);
+[[nodiscard]] bool is_unsigned(Bytes batch);  // False for any bytes that do not begin like an unsigned batch.
 // Whether it has the event `seq` of the stream that `other`, a batch too, belongs to.
 [[nodiscard]] bool holds(Bytes batch, Bytes other, Seq seq);
 // Of the event that the bytes begin with, which parse.
@@ -146,8 +153,14 @@ class BatchBuilder {
   // Signs unless that has been done, or anew if it is to be divisible and is not; the builder is empty
   // afterwards.
   [[nodiscard]] EventRef finish(const Stamp& stamp);
+  // As finish(), but the batch gets no signature, and nothing is hashed.
+  [[nodiscard]] EventRef finish_unsigned(const Stamp& stamp);
 
  private:
+  [[nodiscard]] BatchView header_of(const Stamp& stamp, BatchKind kind) const;
+  void put_header(const BatchView& header);
+  [[nodiscard]] EventRef release();
+
   SlabRef slab_;
   std::uint32_t begin_ = 0;
   std::uint32_t size_ = batch_header_bytes;  // end of what is written, in the slab
@@ -172,9 +185,16 @@ struct SignedRoot {
 [[nodiscard]] bool signature_holds(const Crypto& crypto, const NetworkId& network, const TopicId& topic,
                                    const SignedRoot& root);
 // Whether the batch's signature is its publisher's, for this topic of this network. Costs one hash over the
-// bytes and one Ed25519 verification.
+// bytes and one Ed25519 verification. False for an unsigned batch.
 [[nodiscard]] bool signature_holds(const Crypto& crypto, const NetworkId& network, const TopicId& topic,
                                    const BatchView& batch);
+
+// Whether a topic with this signing takes the batch from any member. A signed batch needs a valid signature
+// in an unsigned topic too, so it stays valid if a signed declaration replaces that topic.
+[[nodiscard]] bool is_authentic(const Crypto& crypto, const NetworkId& network, const TopicId& topic,
+                                Signing signing, const BatchView& batch);
+// The events of an unsigned batch under the signature of `stamp`, whose publisher must have written them.
+[[nodiscard]] EventRef signed_copy(const BatchView& batch, const BatchBuilder::Stamp& stamp, SlabPool& slabs);
 
 [[nodiscard]] StreamTag stream_tag(const Crypto& crypto, const TopicId& topic, const PeerId& publisher,
                                    Incarnation incarnation);

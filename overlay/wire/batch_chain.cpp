@@ -81,6 +81,7 @@ std::vector<BatchView> chain_heads(const Crypto& crypto, std::span<const Bytes> 
   std::vector<BatchView> heads;
   for (const Bytes bytes : batches | std::views::reverse) {
     const BatchView batch = view_of(bytes);
+    if (batch.is_unsigned()) continue;  // Anybody could have written its link.
     Successor& successor = successors[{batch.publisher, batch.incarnation}];
     if (successor.link.empty() || successor.first != next(batch.last()) ||
         !std::ranges::equal(successor.link, link_to(crypto, bytes)))

@@ -24,13 +24,14 @@ inline constexpr std::size_t chained_bytes_max = 4096;
 
 [[nodiscard]] ChainLink link_to(const Crypto& crypto, Bytes batch);
 
-// Copies an unsigned batch of at most chained_bytes_max, and adds the link.
+// Copies a batch of at most chained_bytes_max that is not signed yet, and adds the link.
 [[nodiscard]] BatchBuilder with_link(const BatchBuilder& batch, const ChainLink& previous, SlabRest& room);
 
 // Splits batches that follow each other without a separator. Empty: one of them is malformed.
 [[nodiscard]] std::vector<Bytes> split_batches(Bytes joined);
 
-// The batches whose signatures prove all of the well-formed `batches`, through the links of each stream.
+// The batches whose signatures prove all signed ones of the well-formed `batches`, through the links of each
+// stream.
 [[nodiscard]] std::vector<BatchView> chain_heads(const Crypto& crypto, std::span<const Bytes> batches);
 
 }  // namespace boato::wire

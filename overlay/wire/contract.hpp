@@ -36,6 +36,9 @@ inline constexpr std::size_t note_bytes_max = 2048;
   return contract.durability == Durability::disk || is_decided(contract);
 }
 
+// Release 0.4.0 and earlier take such a contract for a later one, and do not use the topic.
+[[nodiscard]] inline bool is_unsigned(const Contract& contract) { return contract.signing == Signing::none; }
+
 // Release 0.1.0 knows neither notes nor checkpoints, so it cannot be a replica of such a topic.
 [[nodiscard]] inline bool is_extended(const Contract& contract) {
   return contract.hold == Hold::checkpoint || !contract.note.empty();

@@ -51,6 +51,8 @@ enum PeerFlags : std::uint32_t {
 };
 // Peers with this flag understand PatternRosterEntry.
 inline constexpr std::uint32_t flag_takes_patterns = flag_patient;
+// Peers with this flag can use unsigned topics. Release 0.5.0 has added both.
+inline constexpr std::uint32_t flag_unsigned_topics = flag_ranks;
 // The flags that every peer of this release has.
 inline constexpr std::uint32_t release_flags =
     flag_lifecycle | flag_circuits | flag_introduces | flag_access | flag_register | flag_routes |

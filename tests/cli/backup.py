@@ -114,7 +114,7 @@ class Topics(Backups):
         file = pathlib.Path(self.lab.path("saved/overlay.backup"))
         whole = file.read_bytes()
         for damaged, cause in ((whole[:-40], "truncated"), (whole[:-1] + bytes([whole[-1] ^ 1]), "digest"),
-                               (b"boato-backup-4\n", "newer version"), (b"text", "neither a backup")):
+                               (b"boato-backup-5\n", "newer version"), (b"text", "neither a backup")):
             file.write_bytes(damaged)
             self.need_exit(x.run("restore", "saved"), 2, cause)
         self.need_exit(x.run("restore", "nowhere"), 2, "cannot be read")

@@ -102,6 +102,7 @@ ApiCall<Topic> open_any_topic_call(PeerCommon& peer, std::string name, std::opti
     if (!place) co_return place.error();
     contract->place = std::move(*place);
     if (!contract->place.empty() && !wire::has_replicas(*contract)) co_return placement_error(name);
+    if (const auto sound = check_signing(name, *contract); !sound) co_return sound.error();
     const auto allowed = co_await check_may_declare(peer, name, within);
     if (!allowed) co_return allowed.error();
   }

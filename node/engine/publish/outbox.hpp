@@ -138,7 +138,7 @@ class Outbox : public std::enable_shared_from_this<Outbox> {
   void start_small() { starts_small_ = true; }
   // Events of a batch go to different members: whoever signs ahead makes it divisible.
   void set_divisible(bool divisible) { divisible_.store(divisible, std::memory_order_relaxed); }
-  // The topic has become causal, so only the loop thread can sign its batches.
+  // The topic has become causal or unsigned, so only the loop thread completes its batches.
   void stop_signing();
   // The oldest batch; false: empty, and the next event marks the outbox again.
   bool take(Batch& batch, SlabPool& slabs);

@@ -6,6 +6,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/membership/domains.hpp"
 #include "overlay/peer_core.hpp"
+#include "overlay/wire/contract.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -13,6 +14,15 @@
 #include <utility>
 
 namespace boato {
+namespace {
+
+// A publishing thread cannot sign a causal event. The signature covers the event's causal dependencies, and
+// only the loop thread knows them.
+bool may_sign_ahead(const Contract& contract) {
+  return contract.order != Order::causal && !wire::is_unsigned(contract);
+}
+
+}  // namespace
 
 const TopicHandle* HandleTable::find(TopicTag tag) const {
   const auto entry = entries_.find(tag);
@@ -52,9 +62,7 @@ void HandleTable::add(TopicTag tag, const std::shared_ptr<PeerCommon>& peer) {
   handle->name = view ? view->name : std::string{};
   handle->set_contract(view ? view->contract : Contract{});
   handle->replicas = view ? static_cast<std::uint32_t>(view->replicas.size()) : 0;
-  // A publishing thread cannot sign a causal event. The signature covers the event's causal dependencies,
-  // and only the loop thread knows them.
-  const bool publisher_signs = view && view->contract.order != Order::causal;
+  const bool publisher_signs = view && may_sign_ahead(view->contract);
   handle->outbox = std::make_shared<Outbox>(
       common_.outboxes, tag, publisher_signs ? Outbox::Signer{&core_.self(), view->id} : Outbox::Signer{});
   handle->outbox->start_after(core_.last_published(tag));
@@ -96,7 +104,7 @@ void HandleTable::refresh(TopicTag tag) {
   };
   update(*entry->second.handle);
   for (const auto& [name, topic] : entry->second.domain_topics) update(*topic.handle);
-  if (record->contract.order == Order::causal) entry->second.handle->outbox->stop_signing();
+  if (!may_sign_ahead(record->contract)) entry->second.handle->outbox->stop_signing();
 }
 
 void HandleTable::revoke(TopicTag tag) {

@@ -61,8 +61,8 @@ bool PublishPump::pump(Time now) {
 // outbox.
 bool PublishPump::preview(Time now, const std::shared_ptr<Outbox>& outbox) {
   const TopicHandle* handle = handles_.find(outbox->topic());
-  if (!handle || handle->contract().reliability != Reliability::unreliable || common_.pace ||
-      common_.outboxes->much_waits())
+  if (!handle || handle->contract().reliability != Reliability::unreliable ||
+      wire::is_unsigned(handle->contract()) || common_.pace || common_.outboxes->much_waits())
     return false;
   // A local subscriber would have to wait for the batch.
   const Roster* roster = core_.roster(handle->tag);
@@ -99,13 +99,13 @@ bool PublishPump::take_batches(Outbox& outbox, Budget& budget) {
 }
 
 void PublishPump::publish_batches(Time now, TopicTag tag, bool paced) {
-  if (!core_.divides(tag)) {
+  const TopicHandle* handle = handles_.find(tag);
+  if (!core_.divides(tag) && !(handle && wire::is_unsigned(handle->contract()))) {
     for (Outbox::Batch& batch : batches_)
       if (!batch.builder.is_signed()) unhashed_.push_back(&batch.builder);
     core_.hash(unhashed_);
     unhashed_.clear();
   }
-  const TopicHandle* handle = handles_.find(tag);
   const bool reliable = handle && handle->contract().reliability != Reliability::unreliable;
   const bool total = handle && wire::is_total(handle->contract().order);
   for (Outbox::Batch& batch : batches_) {

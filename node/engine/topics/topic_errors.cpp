@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/topics/topic_errors.hpp"
 
+#include <boato/compaction.hpp>
+
+#include "overlay/order/strength.hpp"
+
 namespace boato {
 
 namespace {
@@ -28,6 +32,7 @@ Error conflict_error(const std::string& name, const Contract& existing, const Co
   compare(&Contract::hold, "hold");
   compare(&Contract::sequencer, "sequencer");
   compare(&Contract::note, "note");
+  compare(&Contract::signing, "signed");
   if (!declared.place.empty()) compare(&Contract::place, "place");
   return {Errc::conflict,
           name + " already exists with another contract, which differs in " + fields + conflict_advice(name)};
@@ -42,6 +47,13 @@ Error under_prefix_error(const std::string& name, const std::string& prefix) {
 Error placement_error(const std::string& name) {
   return {Errc::not_allowed,
           name + " cannot have a placement: only disk, uniform and totally ordered topics have replicas"};
+}
+
+Result<void> check_signing(const std::string& name, const Contract& contract) {
+  if (contract.signing == Signing::publisher || contract.hold != Hold::checkpoint) return {};
+  return Error{Errc::not_allowed, name + " cannot be unsigned and " +
+                                      (is_compacted(contract) ? "compacted" : "have hold checkpoint") +
+                                      ": a forged checkpoint would make the replicas delete the log"};
 }
 
 Error unknown_name_error(const std::string& name, LookupState lookup) {

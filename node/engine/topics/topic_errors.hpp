@@ -28,5 +28,7 @@ namespace boato {
                                          const std::string& more = {});
 [[nodiscard]] Error later_release_error(const std::string& name);
 [[nodiscard]] Error placement_error(const std::string& name);
+// Refuses the contracts that cannot be unsigned.
+[[nodiscard]] Result<void> check_signing(const std::string& name, const Contract& contract);
 
 }  // namespace boato

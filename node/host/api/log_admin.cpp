@@ -3,6 +3,7 @@
 
 #include "node/engine/api/topic_calls.hpp"
 #include "node/engine/delivery/shared_batch.hpp"
+#include "node/engine/topics/topic_errors.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "overlay/fleet/node_register.hpp"
 #include "overlay/membership/amendments.hpp"
@@ -23,6 +24,7 @@ ApiCall<void> update_log_call(PeerCommon& peer, Topic log, Contract contract) {
   PeerCore& core = peer.engine->core();
   const TopicRecord* record = core.directory().find(TopicAccess::handle(log)->tag);
   if (!record) co_return Error{Errc::no_such, log.name() + " was removed"};
+  if (const auto sound = check_signing(log.name(), contract); !sound) co_return sound;
   contract.place = placement_of(*record);
   if (const auto updated = core.update_topic(peer.engine->now(), log.name(), contract); !updated)
     co_return Error{updated.error(), "the note of " + log.name() + " has no room for a compaction policy"};

@@ -73,6 +73,7 @@ Result<void> check_declaration(const std::string& name, const Contract& contract
                                       "2 KiB, and a domain is a topic name"};
   if (const auto place = canonical_placement(contract.place); !place) return place.error();
   if (!contract.place.empty() && !wire::has_replicas(contract)) return placement_error(name);
+  if (const auto sound = check_signing(name, contract); !sound) return sound;
   if (contract.domain.empty() && !PeerCore::supports(contract)) return open_error(Errc::not_allowed, name);
   return {};
 }

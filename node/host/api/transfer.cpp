@@ -12,6 +12,7 @@
 #include "overlay/base/text.hpp"
 #include "overlay/membership/domains.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/contract.hpp"
 #include "overlay/wire/event_topic.hpp"
 #include "overlay/wire/origin.hpp"
 #include "overlay/wire/target.hpp"
@@ -143,6 +144,9 @@ Result<Transfer> import_topic_from(Peer& peer, const InputFile& file, std::strin
   const std::string to{name.empty() ? std::string_view{from->name} : name};
   auto topic = peer.topic(to, head_of(peer, to) ? std::nullopt : std::optional{from->contract});
   if (!topic) return topic.error();
+  if (wire::is_unsigned(from->contract) && !wire::is_unsigned(topic->contract()))
+    return Error{Errc::conflict, file.name + " has unsigned events, and " + to +
+                                     " is signed: import it into an unsigned or a new topic"};
 
   // What an earlier try has brought here is not brought again.
   std::set<std::string, std::less<>> here;
@@ -181,6 +185,8 @@ Result<Transfer> import_topic_from(Peer& peer, const InputFile& file, std::strin
   };
   const auto published = read_topic_file(file, [&](const wire::BatchView& batch) -> Result<void> {
     if (!goes_on()) return Error{Errc::closed, "the transfer was cancelled"};
+    if (batch.is_unsigned() && !wire::is_unsigned(from->contract))
+      return Error{Errc::bad_config, file.name + " was changed during the import"};
     wire::EventCursor events{batch.events};
     wire::EventView event;
     for (std::uint64_t seq = batch.first.raw(); events.next(event); ++seq) {

@@ -11,6 +11,7 @@
 #include "node/host/base/clock.hpp"
 #include "overlay/membership/domains.hpp"
 #include "overlay/parse/restore_topic.hpp"
+#include "overlay/wire/contract.hpp"
 
 #include <algorithm>
 
@@ -98,6 +99,9 @@ Result<void> write_overlay(Job& job, Spool& spool, FileWriter& file) {
   if (declaration_of(job.peer, restore_topic))
     return Error{Errc::conflict,
                  "a restore is unfinished, so a backup would be incomplete: see 'boato health'"};
+  if (std::ranges::any_of(*declarations,
+                          [](const Declaration& one) { return wire::is_unsigned(one.contract); }))
+    file.allow_unsigned_topics();
   std::vector<Declaration> queues;
   std::map<std::string, TopicDump> dumps;
   for (const Declaration& declaration : *declarations) {

@@ -13,7 +13,8 @@
 namespace boato::backup {
 namespace {
 
-constexpr std::string_view file_magic = backup_magics.back(), any_version = "boato-backup-";
+constexpr std::string_view file_magic = backup_magics[2], magic_with_unsigned = backup_magics[3],
+                           any_version = "boato-backup-";
 constexpr std::uint64_t number_max = std::uint64_t{1} << 60;
 constexpr std::size_t record_bytes_max = wire::payload_bytes_limit + (std::size_t{1} << 20);
 
@@ -129,9 +130,15 @@ std::optional<Record> decode_record(Bytes encoded) {
   return record;
 }
 
-FileWriter::FileWriter(ByteSink sink) : out_{std::move(sink)} { out_.write(bytes(file_magic)); }
+FileWriter::FileWriter(ByteSink sink) : out_{std::move(sink)}, magic_{file_magic} {}
+
+void FileWriter::allow_unsigned_topics() {
+  BOATO_CHECK(!magic_.empty());
+  magic_ = magic_with_unsigned;
+}
 
 void FileWriter::write_encoded() {
+  out_.write(bytes(std::exchange(magic_, {})));
   std::array<std::byte, sizeof(std::uint32_t)> length{};
   put_be(length.data(), static_cast<std::uint32_t>(encoded_.size()));
   out_.write(length);

@@ -3,6 +3,7 @@
 //   "boato-backup-3\n" | records | a length of 0 | the digest of all that precedes it (see TopicFileDigest)
 //   record: length u32 | kind, which is its index in Record | its fields (see overlay/queue/codec.hpp)
 // Format 1 has no IDs of events, no LastValue and no Summary. Formats 1 and 2 have no Purged.
+// Format 4 may declare unsigned topics. Other files are written in format 3, which release 0.4.0 reads.
 #pragma once
 
 #include <boato/result.hpp>
@@ -83,6 +84,8 @@ void encode_record(const Record& record, queue::Buffer& buffer);
 class FileWriter {
  public:
   explicit FileWriter(ByteSink sink);
+  // Selects format 4. It must precede the first record.
+  void allow_unsigned_topics();
   void add(const Record& record);
   [[nodiscard]] const Result<void>& state() const { return out_.state(); }
   [[nodiscard]] Result<void> finish();
@@ -92,6 +95,7 @@ class FileWriter {
 
   TopicFileOutput out_;
   queue::Buffer encoded_;
+  std::string_view magic_;  // empty once it is written
 };
 
 // The offsets of consecutive records.

@@ -18,6 +18,8 @@ namespace {
 constexpr std::string_view magic = topic_export_magics[0], magic_of_any_version = "boato-topic-";
 // Format 2 appends the hold and the note to the header. Only topics that need it are written in it.
 constexpr std::string_view extended_magic = topic_export_magics[1];
+// Format 3 is format 2 for an unsigned topic.
+constexpr std::string_view unsigned_magic = topic_export_magics[2];
 constexpr std::size_t block_bytes = std::size_t{1} << 20;  // hashed and written at a time
 constexpr std::size_t file_batch_bytes_max = wire::payload_bytes_limit + block_bytes;
 enum Record : std::uint8_t { record_end = 0, record_head = 1, record_batch = 2 };
@@ -99,8 +101,9 @@ TopicFileWriter::TopicFileWriter(ByteSink sink, const TopicFileHead& head) : out
   std::array<std::byte, wire::contract_bytes_max> contract_room;
   const Bytes contract = wire::encode_contract(head.contract, contract_room);
   ByteWriter out{room};
-  const bool extended = wire::is_extended(head.contract);
-  out.bytes(bytes(extended ? extended_magic : magic));
+  const bool is_unsigned = wire::is_unsigned(head.contract);
+  const bool extended = is_unsigned || wire::is_extended(head.contract);
+  out.bytes(bytes(is_unsigned ? unsigned_magic : extended ? extended_magic : magic));
   out.be(std::uint8_t{record_head});
   out.bytes(view(head.network));
   out.bytes(view(head.topic));
@@ -143,17 +146,19 @@ Result<TopicFileHead> read_topic_file(const InputFile& file, const OnFileBatch& 
     return refuse(std::string{"is damaged or truncated: "} + (in.ok() ? why : "it ends too early"));
   };
   const std::string first{text(in.take(magic.size()))};
-  if (first != magic && first != extended_magic)
+  if (std::ranges::count(topic_export_magics, first) == 0)
     return refuse(first.starts_with(magic_of_any_version) && first.back() == '\n'
                       ? "was written by a newer version of boato"
                       : "is not a topic export");
   TopicFileHead head;
-  if (!read_file_head(in, first == extended_magic, head)) return damaged("its header is malformed");
+  if (!read_file_head(in, first != magic, head) ||
+      wire::is_unsigned(head.contract) != (first == unsigned_magic))
+    return damaged("its header is malformed");
   while (const auto kind = in.number<std::uint8_t>()) {
     const auto size = in.number<std::uint32_t>();
     if (kind != record_batch || size > file_batch_bytes_max) return damaged("a record is malformed");
     const auto batch = wire::parse_batch(in.take(size), wire::payload_bytes_limit);
-    if (!batch || !wire::signature_holds(fast_crypto(), head.network, head.topic, *batch))
+    if (!batch || !wire::is_authentic(fast_crypto(), head.network, head.topic, head.contract.signing, *batch))
       return damaged("a batch is malformed, or has a wrong digest or an invalid signature");
     if (const auto taken = on_batch(*batch); !taken) return taken.error();
   }

@@ -3,6 +3,7 @@
 //   "boato-topic-1\n" | record ... | 0 | BLAKE2b-256 over all before |
 //   record: 1 | network id 32 | topic id 32 | name length u16 | name | contract length u16 | contract |
 //           2 | length u32 | one batch as it was signed |
+// Only the file of an unsigned topic, "boato-topic-3\n", may have unsigned batches.
 #pragma once
 
 #include <boato/result.hpp>

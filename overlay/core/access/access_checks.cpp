@@ -3,6 +3,7 @@
 
 #include "overlay/base/system_topics.hpp"
 #include "overlay/core/access/read_guard.hpp"
+#include "overlay/core/access/unsigned_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/wire/event_topic.hpp"
 #include "overlay/wire/placeholder.hpp"
@@ -54,12 +55,17 @@ bool may_publish(Time now, const PeerContext& peer, const TopicRecord& carrier,
 
 bool admit_batch(Time now, PeerContext& peer, const LinkInfo& from, const TopicState& topic, Bytes batch,
                  BatchRoute route) {
+  if (!admit_signing(peer, topic, batch)) return false;
   if (const auto header = wire::parse_header(batch); header && wire::is_placeholder(*header))
     return count_refusal(accepts_placeholder(now, peer, from.peer, topic, *header), peer, from, topic);
   // On an order channel only the batches of voters count.
   if (!peer.access.restricts() || topic.is_channel() || from.peer == peer.self.id) return true;
   const auto parsed = wire::parse_batch(batch, wire::payload_bytes_limit);
   const TopicRecord* record = peer.directory.find(topic.tag);
+  // Otherwise a peer without any grant could pose as a publisher that has one.
+  if (parsed && parsed->is_unsigned() && from.peer != parsed->publisher &&
+      !may_read(now, peer, from.peer, topic.tag, batch))
+    return count_refusal(false, peer, from, topic);
   if (!parsed || (record && may_publish(now, peer, *record, *parsed))) return true;
   if (route == BatchRoute::stored && from.peer != parsed->publisher && was_replica(peer, from.peer, topic))
     return true;

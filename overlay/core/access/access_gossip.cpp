@@ -80,7 +80,7 @@ void AccessGossip::on(const LinkInfo& from, const wire::AccessFetch& message) {
                 wire::AccessRules{page, at == rules.end() ? PeerId{} : at->first.first});
 }
 
-void AccessGossip::on(const LinkInfo& from, const wire::AccessRules& message) {
+void AccessGossip::on(Time now, const LinkInfo& from, const wire::AccessRules& message) {
   using Merged = AccessTable::Merge;
   if (peer_.access.denied(from.peer)) return;  // its link is closing
   std::vector<std::byte> news;
@@ -105,6 +105,7 @@ void AccessGossip::on(const LinkInfo& from, const wire::AccessRules& message) {
 
   const bool few = news.size() <= pushed_rule_bytes_max;
   if (!news.empty()) spread(few ? Bytes{news} : Bytes{}, from.id);
+  if (!news.empty()) peer_.directory.on_rules_changed(now);
   digest_due_ = digest_due_ || !few;
   if (message.next != PeerId{}) {
     fetching_.insert(from.id);

@@ -32,7 +32,7 @@ class AccessGossip {
 
   void on(const LinkInfo& from, const wire::AccessDigest& message);
   void on(const LinkInfo& from, const wire::AccessFetch& message);
-  void on(const LinkInfo& from, const wire::AccessRules& message);
+  void on(Time now, const LinkInfo& from, const wire::AccessRules& message);
 
  private:
   [[nodiscard]] bool speaks_access(std::uint32_t flags) const;

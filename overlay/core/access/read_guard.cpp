@@ -16,7 +16,6 @@
 namespace boato {
 namespace {
 
-// The topic of a frame whose body is a batch.
 template <class... Messages>
 std::optional<TopicTag> topic_of_frame(Bytes envelope) {
   std::optional<TopicTag> topic;
@@ -53,6 +52,10 @@ EventRef placeholder_for(Time now, PeerContext& peer, const LinkInfo& reader, To
 }
 
 }  // namespace
+
+std::optional<TopicTag> topic_of_batch_frame(Bytes envelope) {
+  return topic_of_frame<wire::Cast, wire::CastTo, wire::Repair, wire::PastGive>(envelope);
+}
 
 // The topics of request/reply carry no events. A requester checks the responder's grant for each name.
 bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, std::string_view carrier) {
@@ -114,8 +117,7 @@ void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics) 
   for (Send& send : peer.fx.pending_sends()) {
     const LinkInfo* link = send.body.empty() || send.is_joined ? nullptr : peer.links.find(send.link);
     if (!link) continue;
-    const auto tag =
-        topic_of_frame<wire::Cast, wire::CastTo, wire::Repair, wire::PastGive>(peer.fx.envelope(send));
+    const auto tag = topic_of_batch_frame(peer.fx.envelope(send));
     const TopicState* topic = tag ? topics.find(*tag) : nullptr;
     if (!tag || (topic && topic->is_channel()) || wire::is_placeholder(wire::view_of(send.body.bytes())) ||
         may_read(now, peer, link->peer, *tag, send.body.bytes()))

@@ -77,12 +77,13 @@ Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastSta
   const ReaderId id{++last_id_};
   const wire::ReplicaSet& replicas = topic.replication->set;
   const auto by_number = topic.ordering ? std::optional{start} : std::nullopt;
-  Reading& reading = topic.readers.add(
-      now, PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id, nullptr,
-                       std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic, start.minority)},
-                      id,
-                      std::move(start),
-                      peer_.rng.fork("reader")});
+  Reading& reading =
+      topic.readers.add(now, PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id,
+                                         nullptr, std::move(where), causal ? &topic.delivery : nullptr,
+                                         judge_of(topic, start.minority), topic.contract().signing},
+                                        id,
+                                        std::move(start),
+                                        peer_.rng.fork("reader")});
   reading.by_number = by_number;
   if (!durable.empty()) {
     reading.cursor.emplace(Attachment::Context{config, peer_.self, peer_.links, replicas, topic.tag}, id,
@@ -107,11 +108,12 @@ Result<ReaderId, Errc> HistoryReaders::open_replay(Time now, TopicState& topic, 
   }
   const bool causal = missing.order == Order::causal;
   if (causal) where.clear();
-  PastReader reader{{config, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id, nullptr,
-                     std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic)},
-                    id,
-                    {},
-                    peer_.rng.fork("reader")};
+  PastReader reader{
+      {config, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id, nullptr,
+       std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic), topic.contract().signing},
+      id,
+      {},
+      peer_.rng.fork("reader")};
   reader.read_only(missing.streams);
   topic.readers.add(now, std::move(reader));
   return id;
@@ -258,7 +260,7 @@ void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std:
   NumberedReader& reader = topic.readers.add_numbered(
       {peer_.config.past, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id,
        topic.contract().order, std::move(where), is_compacted(topic.contract()),
-       judge_of(topic, start.minority), is_unannounced, indexed_log},
+       judge_of(topic, start.minority), is_unannounced, indexed_log, topic.contract().signing},
       id, from);
   if (generation > 0)
     reader.continue_generation(generation, generation != topic.channel().multicast.mark_generation());

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/effects/unknown_loss.hpp"
+#include "overlay/wire/contract.hpp"
 #include "overlay/wire/records.hpp"
 
 #include <array>
@@ -54,7 +55,8 @@ TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old, const Topi
     snapshot.delivered.push_back({stream.tag(), key, stream.frontier(), {}});
     if (stream.tag() == old.multicast.own_tag() || stream.frontier() == Seq{}) return;
     peer_.cache.each(old.slot, index, {Seq{1}, stream.frontier()}, [&](const CachedBatch& batch) {
-      snapshot.delivered.back().batches.push_back(batch);
+      if (wire::is_unsigned(winner.contract) || !wire::is_unsigned(batch.bytes.bytes()))
+        snapshot.delivered.back().batches.push_back(batch);
       return true;
     });
   });
@@ -95,7 +97,11 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
                                              winner.creator == peer_.self.id);
   const Time opened = old.opening.at;
   replicas_.discard_voter_journal(old);
-  if (old.replica()) replicas_.save_record(old, nullptr);
+  // Only its publisher could sign an event of the stored log.
+  if (wire::is_unsigned(old.contract()) && !wire::is_unsigned(winner.contract))
+    replicas_.delete_stored(old);
+  else if (old.replica())
+    replicas_.save_record(old, nullptr);
   manager_.destroy(now, old);
   peer_.fx.tell({TopicNotice::Kind::moved, winner.tag, winner.creator, implicit ? 1U : 0U,
                  implicit ? reason_of_declaration(winner) : reason_of_move(winner)});
@@ -147,8 +153,10 @@ void TopicMover::resume_stream(Time now, TopicState& topic, const Snapshot& snap
   if (const auto own = topic.streams.find(topic.multicast.own_tag()); own && !topic.ordering)
     topic.delivery.start_at(*own, snapshot.held_back, peer_.fx);
   if (outbox_.adopt(now, topic, snapshot.own_batches)) return;
-  for (const EventRef& batch : snapshot.own_batches)
+  for (const EventRef& own : snapshot.own_batches) {
+    const EventRef batch = wire::is_unsigned(topic.contract()) ? own : publisher_.with_signature(topic, own);
     if (!publisher_.send(now, topic, batch, static_cast<bool>(topic.ordering))) return;
+  }
 }
 
 }  // namespace boato

@@ -2,7 +2,8 @@
 // Moves an open topic to the creation record that has replaced its own, when that has another contract.
 // The topic keeps its id. Its users stay, and this peer's stream continues: the events that the peer still
 // holds are published again under their old ids. The delivered events of other peers stay available for
-// repair, unless the new record is a restored topic.
+// repair, unless the new record is a restored topic. A signed topic takes no unsigned batch over: this peer
+// signs its own ones, and drops the others from its cache and its store.
 #pragma once
 
 #include "overlay/core/outbox/disk_outbox.hpp"

@@ -3,6 +3,8 @@
 
 #include "overlay/core/replicas/topic_sealing.hpp"
 #include "overlay/fleet/mutants.hpp"
+#include "overlay/membership/administration.hpp"
+#include "overlay/wire/contract.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -32,6 +34,21 @@ wire::ReplicaSet last_replicas(const Directory& directory, std::string_view name
 std::vector<PeerId> those_without(std::vector<PeerId> nodes, const Electorate::Test& test) {
   std::erase_if(nodes, test);
   return nodes;
+}
+
+// The proposer publishes what it adopts with its own right, so a voter could otherwise declare an unsigned
+// topic through it.
+bool may_adopt(Time now, const PeerContext& peer, std::string_view name, Bytes statements) {
+  wire::StatementView genesis;
+  return !wire::parse_statement(statements, genesis) || !declares_unsigned(*peer.self.crypto, genesis) ||
+         peer.access.allows(now, genesis.issuer, Right::administer, name);
+}
+
+bool has_earlier_release(const PeerContext& peer) {
+  const auto is_earlier = [](std::uint32_t flags) { return (flags & wire::flag_unsigned_topics) == 0; };
+  return std::ranges::any_of(peer.links.all(), is_earlier, &LinkInfo::flags) ||
+         std::ranges::any_of(peer.nodes.all(),
+                             [&](const auto& node) { return is_earlier(node.second.flags); });
 }
 
 }  // namespace
@@ -168,7 +185,9 @@ Result<void, Errc> NameDecider::create(Time now, std::string_view name, const Co
   if (peer_.nodes.storage_nodes() == 0 || choose({}).set.empty()) {
     const auto drafted = peer_.directory.draft(now, name, contract, 0, choose);
     if (drafted) return publish(now, name, *drafted);
-    if (!contract.place.empty())
+    if (wire::is_unsigned(contract) && has_earlier_release(peer_))
+      decision.obstacle = "the replicas of an unsigned topic need release 0.5.0: upgrade the storage nodes";
+    else if (!contract.place.empty())
       decision.obstacle = "no storage node matches the placement " + contract.place + ": see 'boato nodes'";
     else if (peer_.access.has_authority())
       decision.obstacle = "no suitable storage node has a grant to subscribe to it: see 'boato nodes'";
@@ -257,7 +276,8 @@ bool NameDecider::on(Time now, const LinkInfo& from, const wire::VoteReply& repl
   if (reply.vote == wire::Vote::outbid)
     decision.highest_ballot = std::max(decision.highest_ballot, std::min(reply.round, creation_time_max / 2));
   const Ballot ballot{reply.round, reply.proposer};
-  if (decision.step == wire::VoteStep::prepare && !reply.accepted.empty() && ballot > decision.adopted) {
+  if (decision.step == wire::VoteStep::prepare && !reply.accepted.empty() && ballot > decision.adopted &&
+      may_adopt(now, peer_, at->first.first, reply.accepted)) {
     decision.adopted = ballot;
     decision.value.assign(reply.accepted.begin(), reply.accepted.end());
   }

@@ -103,6 +103,7 @@ OutboxLog& DiskOutbox::log_of(Time now, const TopicState& topic) {
   return entries_.at(topic.tag).log;
 }
 
+// A batch can wait here until a signed declaration has replaced an unsigned one, so every batch is signed.
 bool DiskOutbox::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
   BOATO_CHECK(first == next(last_accepted(topic)));
   OutboxLog& log = log_of(now, topic);
@@ -123,7 +124,7 @@ bool DiskOutbox::adopt(Time now, TopicState& topic, std::span<const EventRef> ba
   if (batches.empty() || !takes(topic)) return false;
   OutboxLog& log = log_of(now, topic);
   if (log.current() || log.has_moved_current()) return false;
-  for (const EventRef& batch : batches) log.append(batch);
+  for (const EventRef& batch : batches) log.append(publisher_.with_signature(topic, batch));
   active_.insert(topic.tag);
   if (topic.ordering) return true;
   topic.delivery.published(now, topic.multicast.own_tag(), log.current()->last);

@@ -6,6 +6,7 @@
 #include "overlay/core/replicas/key_conditions.hpp"
 #include "overlay/core/replicas/stored_announcements.hpp"
 #include "overlay/core/replicas/voter_releases.hpp"
+#include "overlay/membership/genesis.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/past/reading.hpp"
 #include "overlay/roster/roster_machine.hpp"
@@ -44,6 +45,7 @@ TopicRecord OrderChannels::channel_record(const TopicRecord& topic) const {
   if (channel.contract.retain_count > 0) channel.contract.retain_count = 2 * topic.contract.retain_count;
   channel.replicas = topic.replicas;
   channel.contract.note.clear();
+  channel.contract.signing = Signing::publisher;  // Only the voters can give sequence numbers.
   channel.founders = topic.founders;
   channel.founder_incarnations = topic.founder_incarnations;
   for (const ReplicaChange& change : topic.changes)
@@ -114,6 +116,19 @@ void OrderChannels::delete_removed_log(TopicTag tag) {
   if (!record || !storage_.recovered(record->id) || record->removed_scope != RemovalScope::all) return;
   storage_.delete_recovered(record->id);
   storage_.delete_recovered(channel_record(*record).id);
+}
+
+void OrderChannels::delete_unsigned_log(const TopicRecord& record) {
+  const StoredTopic* stored = storage_.recovered(record.id);
+  wire::StatementView genesis;
+  if (!stored || wire::is_unsigned(record.contract) || stored->genesis.starts_with(text(record.genesis)) ||
+      !wire::parse_statement(bytes(stored->genesis), genesis))
+    return;
+  const auto former = decode_genesis(*peer_.self.crypto, genesis);
+  if (!former || !wire::is_unsigned(former->contract)) return;
+  storage_.delete_recovered(record.id);
+  storage_.delete_recovered(channel_record(*former).id);
+  peer_.fx.tell({TopicNotice::Kind::overruled, record.tag, record.creator, 0, {}});
 }
 
 void OrderChannels::become_replica(Time now, TopicState& topic, const TopicRecord& record) {

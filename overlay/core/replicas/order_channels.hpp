@@ -30,6 +30,9 @@ class OrderChannels {
   // Deletes the stored logs of the removed topics and of their channels. An earlier process has left them.
   void delete_removed_logs();
   void delete_removed_log(TopicTag tag);
+  // Deletes the logs that an earlier process has stored for an unsigned topic, if the signed `record` has
+  // replaced that topic.
+  void delete_unsigned_log(const TopicRecord& record);
   // Replicates the channel too, and follows the voters' log until this peer gets a voter slot.
   void become_voter(Time now, TopicState& topic, const TopicRecord& record);
   // Stores the order channel without voting.

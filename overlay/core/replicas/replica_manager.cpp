@@ -112,10 +112,10 @@ void ReplicaManager::open_log(Time now, TopicState& topic, const TopicRecord& re
                                    topic.on_disk() ? &r.lost : nullptr,
                                    [&r](auto... args) { r.catch_up->on_unstored(args...); }},
                    log);
-  r.catch_up.emplace(
-      CatchUp::Context{self, peer_.links, r.set, topic.tag, topic.id, topic.slot, topic.streams, peer_.cache,
-                       *r.holder, storage_.journal_of(topic), topic.transfers_state(),
-                       topic.on_disk() && contract.hold != Hold::checkpoint && !topic.is_channel()});
+  r.catch_up.emplace(CatchUp::Context{
+      self, peer_.links, r.set, topic.tag, topic.id, topic.slot, topic.streams, peer_.cache, *r.holder,
+      storage_.journal_of(topic), topic.transfers_state(),
+      topic.on_disk() && contract.hold != Hold::checkpoint && !topic.is_channel(), contract.signing});
   r.journal = &storage_.journal_of(topic);
   topic.multicast.set_left_to_replica([&r](auto... args) { return r.catch_up->takes_over(args...); });
   if (!topic.is_channel()) peer_.replicas_opened.insert(topic.tag);

@@ -34,6 +34,7 @@ bool ReplicaPlacer::fits(Time now, const Needs& needs, const PeerId& id, std::ui
   return (needs.contract.durability != Durability::disk || (flags & wire::flag_storage) != 0) &&
          (flags & wire::flag_guest) == 0 && (!needs.is_sealed || (flags & wire::flag_endorses) != 0) &&
          (!wire::is_extended(needs.contract) || (flags & wire::flag_lifecycle) != 0) &&
+         (!wire::is_unsigned(needs.contract) || (flags & wire::flag_unsigned_topics) != 0) &&
          (id != peer_.self.id || !peer_.handing_over) && peer_.may_store(now, id, needs.name);
 }
 

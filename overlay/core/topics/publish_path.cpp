@@ -7,6 +7,7 @@
 #include "overlay/multicast/selective/picking.hpp"
 #include "overlay/roster/roster_machine.hpp"
 #include "overlay/wire/attributes.hpp"
+#include "overlay/wire/contract.hpp"
 #include "overlay/wire/preview.hpp"
 
 #include <algorithm>
@@ -21,7 +22,8 @@ constexpr std::size_t preview_receivers_max = 8;
 // Every receiver gets every event from the publisher, and no guarantee depends on forwarding it.
 bool allows_previews(const PeerContext& peer, const TopicState& topic) {
   if (topic.contract().reliability != Reliability::unreliable || topic.contract().order > Order::fifo ||
-      !topic.role.joined() || !topic.roster().ready() || peer.self.is_leaf())
+      wire::is_unsigned(topic.contract()) || !topic.role.joined() || !topic.roster().ready() ||
+      peer.self.is_leaf())
     return false;
   const Roster& roster = topic.members();
   return roster.receivers().size() <= preview_receivers_max && roster.filtered() == 0 &&
@@ -64,7 +66,37 @@ AnycastAttributes anycast_attributes(Bytes encoded) {
 
 EventRef PublishPath::sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first,
                            std::optional<wire::Cause> predecessor) {
+  name_causes(now, topic, batch, predecessor);
+  // A leaf pays for its bytes, so its readers check each signature.
   const Self& self = peer_.self;
+  const bool is_chained = topic.on_disk() && !self.is_leaf() && batch.size() <= wire::chained_bytes_max;
+  if (const auto& link = topic.own_stream.link(); link && is_chained && !batch.is_signed())
+    batch = wire::with_link(batch, *link, linked_);
+  EventRef bytes = batch.finish(stamp_of(topic, first, topic.multicast.needs_divisible_batch()));
+  topic.own_stream.set_link(is_chained ? std::optional{wire::link_to(*self.crypto, bytes.bytes())}
+                                       : std::nullopt);
+  return bytes;
+}
+
+EventRef PublishPath::with_signature(const TopicState& topic, const EventRef& own) {
+  const wire::BatchView batch = wire::view_of(own.bytes());
+  if (!batch.is_unsigned()) return own;
+  return wire::signed_copy(batch, stamp_of(topic, batch.first, batch.divisible()), peer_.slabs);
+}
+
+wire::BatchBuilder::Stamp PublishPath::stamp_of(const TopicState& topic, Seq first, bool divisible) const {
+  const Self& self = peer_.self;
+  return {self.crypto, self.secret, &self.network, &topic.id, self.id, self.incarnation, first, divisible};
+}
+
+EventRef PublishPath::finish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
+  if (!wire::is_unsigned(topic.contract())) return sign(now, topic, batch, first);
+  name_causes(now, topic, batch, std::nullopt);
+  return batch.finish_unsigned(stamp_of(topic, first, topic.multicast.needs_divisible_batch()));
+}
+
+void PublishPath::name_causes(Time now, TopicState& topic, wire::BatchBuilder& batch,
+                              std::optional<wire::Cause> predecessor) {
   Effects& fx = peer_.fx;
   if (!topic.is_channel()) fx.count(Counter::events_published, batch.count());
   if (const auto causes = topic.delivery.causes(now, topic.multicast.own_tag()); !causes.empty()) {
@@ -74,20 +106,11 @@ EventRef PublishPath::sign(Time now, TopicState& topic, wire::BatchBuilder& batc
   } else if (predecessor) {
     batch = namer_.name(batch, std::span{&*predecessor, 1});
   }
-  // A leaf pays for its bytes, so its readers check each signature.
-  const bool is_chained = topic.on_disk() && !self.is_leaf() && batch.size() <= wire::chained_bytes_max;
-  if (const auto& link = topic.own_stream.link(); link && is_chained && !batch.is_signed())
-    batch = wire::with_link(batch, *link, linked_);
-  EventRef bytes = batch.finish({self.crypto, self.secret, &self.network, &topic.id, self.id,
-                                 self.incarnation, first, topic.multicast.needs_divisible_batch()});
-  topic.own_stream.set_link(is_chained ? std::optional{wire::link_to(*self.crypto, bytes.bytes())}
-                                       : std::nullopt);
-  return bytes;
 }
 
 bool PublishPath::publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first) {
   BOATO_CHECK(first == next(topic.own_stream.last()));
-  const EventRef bytes = sign(now, topic, batch, first);
+  const EventRef bytes = finish(now, topic, batch, first);
   if (!send(now, topic, bytes)) return false;
   if (topic.role.note_published_outside(bytes.size())) {
     topic.multicast.set_entry(now, std::nullopt, peer_.fx);

@@ -25,7 +25,7 @@ class PublishPath {
 
   // False: the topic has no place for this peer's stream. The topic is then destroyed.
   bool publish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
-  // The same for an own batch that is already signed.
+  // The same for an own batch that is already complete.
   bool send(Time now, TopicState& topic, const EventRef& bytes, bool deliver_locally = true);
 
   // PeerCore documents these functions.
@@ -39,11 +39,21 @@ class PublishPath {
   [[nodiscard]] std::vector<PeerId> pick_recipients(TopicTag tag, Pick how, std::string_view where,
                                                     const wire::EventView& event);
 
-  // Adds the causes or the predecessor, and the link to the previous batch, and signs.
+  // Adds the causes or the predecessor, and the link to the previous batch, and signs, in an unsigned topic
+  // too.
   [[nodiscard]] EventRef sign(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first,
                               std::optional<wire::Cause> predecessor = {});
+  // Signs an own batch that was published without a signature. A signed one stays as it is.
+  [[nodiscard]] EventRef with_signature(const TopicState& topic, const EventRef& own);
 
  private:
+  // Completes the batch as the topic's contract says, with or without a signature.
+  [[nodiscard]] EventRef finish(Time now, TopicState& topic, wire::BatchBuilder& batch, Seq first);
+  // Also counts the batch's events as published.
+  void name_causes(Time now, TopicState& topic, wire::BatchBuilder& batch,
+                   std::optional<wire::Cause> predecessor);
+  [[nodiscard]] wire::BatchBuilder::Stamp stamp_of(const TopicState& topic, Seq first, bool divisible) const;
+
   PeerContext& peer_;
   TopicTable& topics_;
   ReplicaStorage& storage_;

@@ -26,7 +26,7 @@ bool TopicManager::is_supported(const Contract& c) {
   return DeliveryQueue::offers(c.order) &&
          (!wire::has_replicas(c) || c.reliability != Reliability::unreliable) &&
          (c.hold != Hold::cursors || (c.durability == Durability::disk && !wire::is_decided(c))) &&
-         (c.hold != Hold::checkpoint || wire::is_total(c.order)) &&
+         (c.hold != Hold::checkpoint || (wire::is_total(c.order) && !wire::is_unsigned(c))) &&
          (c.sequencer == Sequencer::decentralised || wire::is_total(c.order)) && c.domain.empty() &&
          c.min_replicas <= (wire::has_replicas(c) ? voters : 0);
 }
@@ -113,6 +113,7 @@ TopicState* TopicManager::ensure_open(Time now, const TopicRecord& record, const
 }
 
 TopicState& TopicManager::instantiate(Time now, const TopicRecord& record) {
+  channels_.delete_unsigned_log(record);
   TopicState& topic = topics_.insert(now, record, nullptr);
   if (topic.replication) replicas_.open_log(now, topic, record);
   const auto context = std::ranges::find(closed_contexts_, record.tag, &ClosedContext::topic);

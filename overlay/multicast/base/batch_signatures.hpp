@@ -16,6 +16,7 @@ class BatchSignatures {
  public:
   explicit BatchSignatures(const MulticastContext& context) : context_{context} {}
 
+  // An unsigned batch is valid only in an unsigned topic.
   [[nodiscard]] bool verify(const wire::BatchView& batch, Effects& fx);
   // Parses a cached batch that is about to be sent to another member, and verifies it unless that was done.
   // Null: the batch must not be sent.

@@ -65,6 +65,8 @@ bool BatchIntake::validate(const LinkInfo& from, const EventRef& bytes, std::uin
   current_.batch = *batch;
   current_.bytes = bytes;
   current_.hops = hops;
+  // No link attests an unsigned batch: only the contract can allow it.
+  if (batch->is_unsigned()) return verify(from, fx);
   const bool from_publisher = from.peer == batch->publisher;
   trust_ = is_verified || (from_publisher && context_.trusts(batch->publisher)) ? Trust::verified
                                                                                 : Trust::attested;

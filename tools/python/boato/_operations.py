@@ -442,6 +442,7 @@ class Peer(ABC):
         """With a contract, such as order="total", durability="disk", retain_for="7d" or partitions=4, it declares it.
 
         The name of a partitioned topic stands for all its partitions. An event's key chooses one.
+        With signed=False, events carry no signature, and a member that forwards them could forge.
         """
         return self._topic(checked_text(name), with_units(contract), deadline_in(timeout))
 
