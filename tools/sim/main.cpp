@@ -91,7 +91,7 @@ struct Options {
   bool json = false, trace = false, quiet = false, show = false, baselines = false, disks = false,
        causal = false, total = false, uniform = false, targets = false, domains = false, sites = false,
        long_faults = false, thin = false, devices = false, mixed = false, introduced = false, large = false,
-       queues = false, names = false, identity = false, programs = false;
+       queues = false, names = false, identity = false, programs = false, unsigned_topics = false;
   std::string at = "20s", format = "svg", topic, journal;
   std::vector<std::string> rows;
   int only = 0;
@@ -187,6 +187,7 @@ int swarm(const Options& o) {
   s.queues = o.queues;
   s.names = o.names;
   s.programs = o.programs;
+  s.unsigned_topics = o.unsigned_topics;
   s.identity = o.identity;
   s.outbound = o.outbound;
   s.seeds = o.seeds;
@@ -391,6 +392,8 @@ int main(int argc, char** argv) {
                           "Whole peers run programs on the public API (default: 4-12 peers)");
   swarm_command->add_flag("--identity", o.identity,
                           "Addresses, clocks and data folders repeat, and all servers are replaced");
+  swarm_command->add_flag("--unsigned", o.unsigned_topics, "The topics of events are unsigned")
+      ->excludes("--queues", "--names", "--identity");
   swarm_command->add_flag("--uniform", o.uniform,
                           "Reliable topics are uniform, and members crash right after a delivery");
   swarm_command

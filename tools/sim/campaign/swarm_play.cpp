@@ -60,15 +60,17 @@ std::string play_one(std::uint64_t seed, const SwarmOptions& options) {
   run_options.seed = seed;
   if (options.trace) run_options.trace = [](const std::string& line) { std::cout << line << "\n"; };
   const Scenario scenario = swarm_scenario(seed, options);
+  const Signing signing = options.unsigned_topics ? Signing::none : Signing::publisher;
   const auto shown = [&](auto plan) {
     if (options.show) std::cout << to_text(plan) << "\n";
     return plan;
   };
-  const Report report = options.identity   ? play_identity(shown(draw_identity_plan(seed)), run_options)
-                        : options.programs ? play_programs(shown(with_programs(scenario, seed)), run_options)
-                        : options.queues   ? play_queues(shown(with_queues(scenario, seed)), run_options)
-                        : options.names    ? play_names(shown(with_names(scenario, seed)), run_options)
-                                           : Run{shown(scenario), run_options}.finish();
+  const Report report = options.identity ? play_identity(shown(draw_identity_plan(seed)), run_options)
+                        : options.programs
+                            ? play_programs(shown(with_programs(scenario, seed, signing)), run_options)
+                        : options.queues ? play_queues(shown(with_queues(scenario, seed)), run_options)
+                        : options.names  ? play_names(shown(with_names(scenario, seed)), run_options)
+                                         : Run{shown(scenario), run_options}.finish();
   std::cout.flush();  // a child ends without it
   std::ostringstream out;
   out << (report.good()               ? "-"
@@ -110,6 +112,8 @@ Scenario swarm_scenario(std::uint64_t seed, const SwarmOptions& options) {
   if (options.thin) scenario = with_thin_links(std::move(scenario), seed);
   if (options.long_faults) scenario = with_long_faults(std::move(scenario), seed);
   if (options.devices) scenario = with_devices(std::move(scenario), seed);
+  if (options.unsigned_topics)
+    for (TopicPlan& topic : scenario.topics) topic.signing = Signing::none;
   return scenario;
 }
 
@@ -119,9 +123,9 @@ std::string replay_of(const SwarmOptions& o, std::uint64_t seed) {
          (o.domains ? " --domains" : "") + (o.sites ? " --sites" : "") + (o.queues ? " --queues" : "") +
          (o.names ? " --names" : "") + (o.identity ? " --identity" : "") + (o.programs ? " --programs" : "") +
          (o.thin ? " --thin" : "") + (o.devices ? " --devices" : "") + (o.mixed ? " --mixed" : "") +
-         (o.long_faults ? " --long" : "") + (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") +
-         " --seeds 1 --from " + std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" +
-         std::to_string(o.peers_max);
+         (o.unsigned_topics ? " --unsigned" : "") + (o.long_faults ? " --long" : "") +
+         (o.outbound ? " --outbound " + std::to_string(*o.outbound) : "") + " --seeds 1 --from " +
+         std::to_string(seed) + " --peers " + std::to_string(o.peers_min) + "-" + std::to_string(o.peers_max);
 }
 
 bool play_swarm(const SwarmOptions& o) {

@@ -27,6 +27,7 @@ struct SwarmOptions {
   bool queues = false;               // see with_queues
   bool names = false;                // see with_names
   bool programs = false;             // see with_programs
+  bool unsigned_topics = false;      // All declared topics of events are unsigned.
   bool identity = false;             // see draw_identity_plan
   std::optional<unsigned> outbound;  // percent of the peers; see with_nats
   std::uint32_t peers_min = 8, peers_max = 24;

@@ -40,9 +40,10 @@ void LightTransport::tell_down(std::uint32_t connection, std::uint8_t end, Close
 }
 
 // Only a relay's lie can be told from the truth: what a publisher says of itself is the truth.
+// An unsigned topic promises nothing against a relay that lies.
 EventRef LightTransport::forged(std::uint32_t from, const EventRef& body) {
   const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
-  if (!batch || batch->publisher == host_.self(from).id) return body;
+  if (!batch || batch->publisher == host_.self(from).id || batch->is_unsigned()) return body;
   ++counters_.forged;
   SlabRef slab{SlabPool::make(body.size())};
   std::ranges::copy(body.bytes(), slab.data());

@@ -19,16 +19,16 @@ ApiCall<Topic> declare_group(PeerCommon& peer, std::string name) {
 
 }  // namespace
 
-ApiCall<Topic> declare_event_topic(PeerCommon& peer, const EventTopicSpec& spec) {
+ApiCall<Topic> declare_event_topic(PeerCommon& peer, const EventTopicSpec& spec, Signing signing) {
   if (!spec.group.empty()) return declare_group(peer, std::string{spec.group});
   if (spec.partitions == 0)
-    return open_name_call(peer, std::string{spec.name}, spec.contract(), Client::patience);
-  return declare_partitions_call(peer, std::string{spec.name}, spec.partitions, spec.contract(),
+    return open_name_call(peer, std::string{spec.name}, spec.contract(signing), Client::patience);
+  return declare_partitions_call(peer, std::string{spec.name}, spec.partitions, spec.contract(signing),
                                  Client::patience);
 }
 
 Async<> EventPublisher::run() {
-  const auto declare = [this] { return declare_event_topic(peer_, spec_); };
+  const auto declare = [this] { return declare_event_topic(peer_, spec_, stage_.plan().signing); };
   const Topic topic = co_await insist<Topic>("declare a topic", declare);
   while (stage_.is_working()) {
     for (std::uint64_t left = rng_.chance(0.2) ? 1 + rng_.below(8) : 1; left > 0; --left) publish(topic);
@@ -91,7 +91,7 @@ void EventSubscriber::choose_start(const std::string& name, Rng& habits) {
 
 Async<> EventSubscriber::run() {
   for (const EventTopicSpec& spec : event_topics) {
-    const auto declare = [&] { return declare_event_topic(peer_, spec); };
+    const auto declare = [&] { return declare_event_topic(peer_, spec, stage_.plan().signing); };
     // A first use of the name would make an implicit topic, which partitions cannot replace.
     const bool must_declare = spec.partitions > 0 && wanted_.topic == &spec && !oracle_.is_declared(spec);
     if (must_declare || (!is_hasty_ && (!wanted_.topic || wanted_.topic == &spec)))

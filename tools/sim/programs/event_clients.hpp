@@ -8,7 +8,7 @@
 namespace boato::sim {
 
 // Declares the topic, or opens it if it exists.
-ApiCall<Topic> declare_event_topic(PeerCommon& peer, const EventTopicSpec& spec);
+ApiCall<Topic> declare_event_topic(PeerCommon& peer, const EventTopicSpec& spec, Signing signing);
 
 class EventPublisher final : public Client {
  public:

@@ -31,7 +31,9 @@ struct EventTopicSpec {
   std::uint32_t partitions = 0;
   std::string_view group{};  // The topic is that of this group.
 
-  [[nodiscard]] Contract contract() const { return {.order = order, .durability = durability}; }
+  [[nodiscard]] Contract contract(Signing signing) const {
+    return {.order = order, .durability = durability, .signing = signing};
+  }
 };
 inline constexpr std::array<EventTopicSpec, 5> event_topics{
     {{"log/fifo"},

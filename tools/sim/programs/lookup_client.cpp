@@ -16,7 +16,7 @@ Async<> LookupClient::run() {
 Async<> LookupClient::look_up(const EventTopicSpec& spec) {
   const std::string name{spec.name};
   const Duration within = draw_between(rng_, std::chrono::milliseconds{100}, patience);
-  const std::optional<Contract> contract = spec.contract();
+  const std::optional<Contract> contract = spec.contract(stage_.plan().signing);
   auto call = spec.partitions > 0 && rng_.chance(0.5) ? open_name_call(peer_, name, contract, within)
                                                       : find_name_call(peer_, name, within);
   const auto topic = co_await std::move(call);

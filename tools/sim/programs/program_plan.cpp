@@ -7,7 +7,7 @@
 
 namespace boato::sim {
 
-ProgramPlan with_programs(Scenario scenario, std::uint64_t seed) {
+ProgramPlan with_programs(Scenario scenario, std::uint64_t seed, Signing signing) {
   Rng rng = Rng{seed}.fork("programs");
   scenario.topics.clear();
   scenario.check_every = 256;
@@ -31,13 +31,13 @@ ProgramPlan with_programs(Scenario scenario, std::uint64_t seed) {
   restart.verb = Action::Verb::restart;
   restart.at = scenario.duration;
   restart.who = {1.0, 0};
-  return {std::move(scenario), rng.chance(0.6), rng.chance(0.4), rng.chance(0.4), rng.chance(0.4)};
+  return {std::move(scenario), rng.chance(0.6), rng.chance(0.4), rng.chance(0.4), rng.chance(0.4), signing};
 }
 
 std::string to_text(const ProgramPlan& plan) {
-  return to_text(plan.scenario) + "\n# programs with events" + (plan.has_keys ? ", keys" : "") +
-         (plan.has_requests ? ", requests" : "") + (plan.has_workers ? ", workers" : "") +
-         (plan.has_machine ? ", a machine" : "") + "\n";
+  return to_text(plan.scenario) + "\n# programs with " + (plan.signing == Signing::none ? "unsigned " : "") +
+         "events" + (plan.has_keys ? ", keys" : "") + (plan.has_requests ? ", requests" : "") +
+         (plan.has_workers ? ", workers" : "") + (plan.has_machine ? ", a machine" : "") + "\n";
 }
 
 }  // namespace boato::sim

@@ -15,6 +15,7 @@ struct ProgramPlan {
 
   Scenario scenario;
   bool has_keys = false, has_requests = false, has_workers = false, has_machine = false;
+  Signing signing = Signing::publisher;  // of the topics of events
 
   [[nodiscard]] Time healed() const { return Time{scenario.duration}; }
   [[nodiscard]] Time work_ends() const { return healed() + working_after; }
@@ -24,7 +25,8 @@ struct ProgramPlan {
 };
 
 // Keeps the network and the faults of the scenario. No disk is lost, and every storage node returns.
-[[nodiscard]] ProgramPlan with_programs(Scenario scenario, std::uint64_t seed);
+[[nodiscard]] ProgramPlan with_programs(Scenario scenario, std::uint64_t seed,
+                                        Signing signing = Signing::publisher);
 [[nodiscard]] std::string to_text(const ProgramPlan& plan);
 
 }  // namespace boato::sim

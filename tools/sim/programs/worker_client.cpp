@@ -28,7 +28,9 @@ void WorkOracle::check_end() {
 }
 
 Async<> WorkerClient::run() {
-  const auto declare = [this] { return declare_event_topic(peer_, WorkOracle::topic_of(kind_)); };
+  const auto declare = [this] {
+    return declare_event_topic(peer_, WorkOracle::topic_of(kind_), stage_.plan().signing);
+  };
   const auto begin = [this] { return kind_ == WorkKind::group ? join_group() : consume_queue(); };
   co_await insist<Topic>("declare a topic", declare);
   subscription_ = co_await insist<Subscription>("begin to work", begin);

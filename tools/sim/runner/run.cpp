@@ -142,6 +142,7 @@ void Run::set_up() {
     contract.reliability = plan.reliability;
     contract.order = plan.order;
     contract.sequencer = plan.sequencer;
+    contract.signing = plan.signing;
     contract.durability = plan.durability;
     contract.replicas = plan.replicas;
     contract.retain_for = plan.retain;

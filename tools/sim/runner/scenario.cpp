@@ -296,6 +296,10 @@ class Parser {
       t.sequencer = value == "centralised" ? Sequencer::centralised : Sequencer::decentralised;
       return value == "centralised" || value == "decentralised";
     }
+    if (key == "signed") {
+      t.signing = value == "no" ? Signing::none : Signing::publisher;
+      return value == "yes" || value == "no";
+    }
     if (key == "selectivity") return chance(value, t.selectivity);
     if (key == "filtered") return share(value, t.filtered);
     if (key == "aimed") return chance(value, t.aimed);

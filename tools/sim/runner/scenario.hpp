@@ -50,6 +50,7 @@ struct TopicPlan {
   Order order = Order::fifo;
   std::optional<Order> glances;  // the order in which publishers read it as well, before its own lets them
   Sequencer sequencer = Sequencer::decentralised;
+  Signing signing = Signing::publisher;
   Durability durability = Durability::memory;
   std::uint32_t replicas = 3;
   Duration retain = std::chrono::minutes{10};

@@ -80,6 +80,7 @@ std::string to_text(const Scenario& s) {
     if (t.durability == Durability::disk || t.order >= Order::total || t.reliability == Reliability::uniform)
       out << "replicas = " << t.replicas << "\n";
     if (t.sequencer == Sequencer::centralised) out << "sequencer = centralised\n";
+    if (t.signing == Signing::none) out << "signed = no\n";
     if (t.durability == Durability::disk) out << "durability = disk\n";
     out << "retain = " << text_of(t.retain) << "\nretain_events = " << t.retain_events << "\n";
   }
