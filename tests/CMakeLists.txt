@@ -49,6 +49,7 @@ if(BOATO_BUILD_TESTS)
     wire/messages_test.cpp
     wire/statement_test.cpp
     wire/target_test.cpp
+    wire/unsigned_batch_test.cpp
   )
   boato_test(membership SHORT
     membership/contract_test.cpp
@@ -187,6 +188,7 @@ if(BOATO_BUILD_TESTS)
     sim/true_restores_test.cpp
     sim/true_starts_test.cpp
     sim/true_stops_test.cpp
+    sim/unsigned_topics_test.cpp
     sim/world_graph_test.cpp
     sim/world_test.cpp
     LINK boato_sim
@@ -246,6 +248,7 @@ if(BOATO_BUILD_TESTS)
     core/request_test.cpp
     core/retirement_test.cpp
     core/topic_table_test.cpp
+    core/unsigned_test.cpp
     core/voter_payload_test.cpp
   )
 
@@ -448,6 +451,7 @@ if(BOATO_BUILD_TESTS)
     target_link_libraries(test_actor PRIVATE boato::host boato_warnings)
     boato_script_test(languages cli languages/run.py)
     boato_script_test(restarts cli languages/restarts.py)
+    boato_script_test(unsigned cli cli/unsigned.py)
     boato_script_test(from_git install package/from_git.py)
     set_tests_properties(install.from_git PROPERTIES TIMEOUT 2400)
   endif()

@@ -6,6 +6,7 @@
 #include "overlay/link/toy_crypto.hpp"
 #include "overlay/wire/attributes.hpp"
 #include "overlay/wire/hash_tree.hpp"
+#include "overlay/wire/unsigned_slicer.hpp"
 
 #include <algorithm>
 #include <array>
@@ -45,9 +46,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (count != batch->count || bytes != batch->events.size() || batch->last() < batch->first) std::abort();
   if (events_of(input).data() != batch->events.data()) std::abort();
   if (!batch->divisible()) return 0;
+  const std::size_t index = size % batch->count, some = 1 + bytes % (batch->count - index);
+  if (batch->is_unsigned()) {
+    UnsignedSlicer slicer;
+    slicer.read(*batch);
+    std::vector<std::byte> cut(slicer.piece_bytes(index, some));
+    ByteWriter out{cut};
+    slicer.write_piece(index, some, out);
+    const auto slice = parse_batch(cut);
+    if (!out.ok() || out.left() != 0 || !slice || slice->total() != batch->total()) std::abort();
+    return 0;
+  }
   static HashTree tree;
   const SignedRoot root = signed_root(toy_crypto(), *batch, tree);
-  const std::size_t index = size % batch->count, some = 1 + bytes % (batch->count - index);
   if (some == batch->total()) return 0;
   std::vector<std::byte> cut(tree.piece_bytes(index, some));
   ByteWriter out{cut};

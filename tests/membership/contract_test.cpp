@@ -56,6 +56,26 @@ TEST(ContractCodec, RefusesAPromiseItDoesNotKnow) {
   }
 }
 
+TEST(ContractCodec, OnlyAnUnsignedContractHasAnEleventhField) {
+  Room room{};
+  Contract read{.signing = Signing::none};
+  const std::string_view of_release_4{"\x9a\x01\x01\x00\x03\xce\x23\xc3\x46\x00\x00\x00\x00\x00\xa0", 15};
+  EXPECT_TRUE(std::ranges::equal(wire::encode_contract(Contract{}, room), bytes(of_release_4)));
+  ASSERT_TRUE(wire::decode_contract(bytes(of_release_4), read));
+  EXPECT_EQ(read.signing, Signing::publisher);
+
+  Contract longest = full();
+  longest.signing = Signing::none;
+  const Bytes encoded = wire::encode_contract(longest, room);
+  ASSERT_TRUE(wire::decode_contract(encoded, read));
+  EXPECT_EQ(read, longest);
+  EXPECT_NE(read, full());
+  for (const int value : {0, 2}) {
+    room[encoded.size() - 1] = static_cast<std::byte>(value);
+    EXPECT_FALSE(wire::decode_contract(encoded, read)) << value;
+  }
+}
+
 TEST(ContractCodec, KnowsItsLimits) {
   Contract many;
   many.replicas = 10;

@@ -205,6 +205,40 @@ class Rolling(LabTest):
         until(lambda: new.run(*once).code == 0, "the first event")
         self.assertTrue(others[0].call(*once)[0]["duplicate"])
 
+    def test_old_nodes_stay_out_of_an_unsigned_topic_until_they_are_upgraded(self):
+        if self.from_first_release:
+            self.skipTest("release 0.1.0 creates a second topic")
+        new = self.client("new", BOATO)
+        self.need_exit(new.run("topic", "create", "log", "--unsigned", "--durability", "disk"), 3,
+                       "upgrade the storage nodes")
+        first, old, _ = self.replicas
+        self.upgrade(first)
+        first.await_peers(3)
+        new.call("topic", "create", "log", "--unsigned", "--durability", "disk")
+        self.assertEqual(new.topic("log")["replicas"], [first.id])
+
+        dropped, subscribers = old.sub("live"), [first.sub("live")]
+        traffic = Traffic(new, ["live", "log"])
+        self.addCleanup(traffic.stop)
+        traffic.await_rounds()
+        new.call("topic", "create", "live", "--unsigned")
+        dropped.need(lambda: "later release" in dropped.out() + dropped.err(), "the reason")
+        self.need_exit(old.run("pub", "live", "refused"), 4, "upgrade this peer")
+        if self.has_leaves:
+            leaf = Host(self.lab, "leaf", "--leaf", join=old, disk=True)
+            leaf.need(lambda: leaf.status().get("parent"), "a parent")
+            self.assertEqual(leaf.read("log", "--from", "beginning", "-C", "1")[0]["payload"], "new 0")
+            heard = leaf.sub("live")
+            heard.need(lambda: heard.objects("event"), "an event beside an old parent")
+        for host in self.replicas[1:]:
+            self.assertFalse({"malformed", "forged"} & {drop["reason"] for drop in host.status()["drops"]})
+            self.upgrade(host)
+        new.await_replicas("log")
+        traffic.stop()
+        self.assertEqual(traffic.failures, [])
+        self.need_events(subscribers[0], traffic.receipts["live"])
+        self.need_same(old.history("log"), traffic.receipts["log"])
+
     def test_old_nodes_replicate_a_prefix_topic(self):
         if not self.from_first_release:
             self.skipTest("release 0.2.0 knows prefix topics")
