@@ -21,6 +21,7 @@ constexpr const char* usage =
     "  boato-bench pub [options]       one publisher to one subscriber, at the maximum rate\n"
     "  boato-bench on-loop [options]   the same with the handler on the loop thread\n"
     "  boato-bench unreliable [options]  latency in an unreliable topic\n"
+    "  boato-bench unsigned [options]  pub in an unsigned topic\n"
     "  boato-bench fanout [options]    one publisher to 8 subscribers\n"
     "  boato-bench latency [options]   latency at 10,000 events/s\n"
     "  boato-bench relay [options]     pub over a direct link and through a relay, five times; the median "
@@ -132,6 +133,9 @@ int main(int argc, char** argv) {
   if (command == "unreliable")
     return run(arguments.work, arguments.json,
                boato_system(false, false, boato::Contract{.reliability = boato::Reliability::unreliable}));
+  if (command == "unsigned")
+    return run(arguments.work, arguments.json,
+               boato_system(false, false, boato::Contract{.signing = boato::Signing::none}));
   if (command == "receipt") return bench::compare_disk_receipts(arguments.work, arguments.json);
   if (command == "relay") return compare_relayed(arguments.work, arguments.json);
   if (command == "table") {

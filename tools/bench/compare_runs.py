@@ -16,7 +16,7 @@ from typing import IO, Any
 Figures = dict[str, Any]
 PATIENCE = 120
 TOPIC = "bench"
-OURS = {"boato": "pub", "boato-on-loop": "on-loop", "boato-unreliable": "unreliable"}
+OURS = {"boato": "pub", "boato-on-loop": "on-loop", "boato-unreliable": "unreliable", "boato-unsigned": "unsigned"}
 # glibc and boato follow the first variable, and OpenSSL the second.
 WITHOUT_AVX512 = {"GLIBC_TUNABLES": "glibc.cpu.hwcaps=-AVX512F,-AVX512VL", "OPENSSL_ia32cap": ":~0xc0230000"}
 

@@ -20,10 +20,12 @@ bool succeeded(const boato::Result<T>& result) {
 
 class EverydayBoato final : public bench::EverydaySystem {
  public:
-  explicit EverydayBoato(boato::Peer peer) : peer_{std::move(peer)} {}
+  EverydayBoato(boato::Peer peer, bool is_signed) : peer_{std::move(peer)} {
+    if (!is_signed) contract_.emplace().signing = boato::Signing::none;
+  }
 
   bool open(std::size_t topic) override {
-    auto opened = peer_.topic(bench::topic_name(topic), std::nullopt, everyday_patience);
+    auto opened = peer_.topic(bench::topic_name(topic), contract_, everyday_patience);
     if (!succeeded(opened)) return false;
     topics_.push_back(std::move(*opened));
     return true;
@@ -54,6 +56,7 @@ class EverydayBoato final : public bench::EverydaySystem {
 
  private:
   boato::Peer peer_;
+  std::optional<boato::Contract> contract_;
   std::vector<boato::Topic> topics_;
   std::vector<boato::Subscription> subscriptions_;
 };
@@ -62,8 +65,8 @@ class EverydayBoato final : public bench::EverydaySystem {
 
 int main(int argc, char** argv) {
   const auto arguments = bench::everyday_arguments(argc, argv);
-  if (!arguments || arguments->kind != "boato") {
-    std::cerr << "usage: boato-bench-everyday boato PORT [SEED_PORT...]\n";
+  if (!arguments || (arguments->kind != "boato" && arguments->kind != "boato-unsigned")) {
+    std::cerr << "usage: boato-bench-everyday boato|boato-unsigned PORT [SEED_PORT...]\n";
     return 2;
   }
   boato::Options options;
@@ -71,6 +74,6 @@ int main(int argc, char** argv) {
   for (const std::string& port : arguments->connect) options.join.push_back("127.0.0.1:" + port);
   auto peer = boato::Peer::start(options);
   if (!succeeded(peer) || !succeeded(peer->ready(everyday_patience))) return 1;
-  EverydayBoato system{std::move(*peer)};
+  EverydayBoato system{std::move(*peer), arguments->kind == "boato"};
   bench::serve_everyday(system);
 }

@@ -23,7 +23,7 @@ Figures = dict[str, list[float]]  # by system, one for each turn
 SETTLE, LEAD_IN, WINDOW, IDLE_WINDOW, NAMES_WINDOW, COMPARE_WINDOW = 12, 1, 4, 10, 10, 2
 RECEIPTS_PER_TURN = 40
 NAME_AUDIENCES = (6, 12, 24)
-BESIDE_ZENOH = ("boato", "zenoh")
+BESIDE_ZENOH = ("boato", "boato-unsigned", "zenoh")
 
 
 @dataclass(frozen=True)
@@ -45,8 +45,12 @@ def pick(results: Mapping[str, Sequence[Result]], figure: Callable[[Result], flo
     return {system: list(map(figure, turns)) for system, turns in results.items()}
 
 
-def beside_zenoh(title: str, unit: str, figures: Figures, goal: float, more_is_better: bool = False) -> Iterator[Line]:
-    yield Line(title, unit, figures["boato"], "zenoh", figures.get("zenoh"), goal, more_is_better)
+def beside_zenoh(title: str, unit: str, figures: Figures, goal: float, unsigned_goal: float | None = None,
+                 more_is_better: bool = False) -> Iterator[Line]:
+    for system, limit in (("boato", goal), ("boato-unsigned", unsigned_goal)):
+        if system in figures:
+            yield Line(title, unit, figures[system], "zenoh", figures.get("zenoh"), limit, more_is_better,
+                       signed=system == "boato")
 
 
 def steady_cost(setup: Setup, group: Group, rate: float) -> tuple[Usage, int]:
@@ -201,14 +205,14 @@ def library_runs(setup: Setup, *work: str) -> dict[str, list[dict[str, float]]]:
 
 def latency(setup: Setup) -> Iterator[Line]:
     results, title = library_runs(setup, "--payload", "200", "--rate", "10000"), "Latency at 10,000 events/s"
-    yield from beside_zenoh(f"{title}, p50", "µs", pick(results, lambda run: run["p50_us"]), 1.6)
-    yield from beside_zenoh(f"{title}, p99", "µs", pick(results, lambda run: run["p99_us"]), 1.5)
+    yield from beside_zenoh(f"{title}, p50", "µs", pick(results, lambda run: run["p50_us"]), 1.6, 1)
+    yield from beside_zenoh(f"{title}, p99", "µs", pick(results, lambda run: run["p99_us"]), 1.5, 1)
 
 
 def throughput(setup: Setup) -> Iterator[Line]:
     for kib in (1, 16):
         rates = pick(library_runs(setup, "--payload", str(kib << 10)), lambda run: run["events_per_s"])
-        yield from beside_zenoh(f"Events of {kib} KiB, 1 to 1", "/s", rates, 1, more_is_better=True)
+        yield from beside_zenoh(f"Events of {kib} KiB, 1 to 1", "/s", rates, 1, 1.3, more_is_better=True)
 
 
 ROWS = dict(enumerate((receipts, new_names, ten_a_second, thirty_peers, idle_peer, stored_event, latency, throughput),
