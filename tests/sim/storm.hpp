@@ -91,10 +91,11 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
     const PeerCore& core = site.peer(peer).engine->core();
     if (!has_wildcard(process.pattern)) return process.heard->is_ready;
     if (is_guest(peer) && !core.joined()) return false;
-    return std::ranges::all_of(topics, [&](const char* topic) {
+    const auto has_started = [&](std::string_view topic) {
       const TopicRecord* record = core.directory().find(topic);
       return !record || core.topic_ready(record->tag);
-    });
+    };
+    return std::ranges::all_of(topics, has_started) && std::ranges::all_of(further_names_, has_started);
   }
   void pass(Duration span) {
     site.pass(span);
@@ -189,7 +190,8 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   void take_random_step() {
     const std::uint32_t peer = draw_peer();
     const std::uint64_t action = rng_.below(14);
-    if (action < 3 && (peer < node_count || is_guest(peer) || rng_.chance(0.2))) end(peer, action == 0);
+    const bool may_end = action < 3 && std::ranges::count(spared_, peer) == 0;
+    if (may_end && (peer < node_count || is_guest(peer) || rng_.chance(0.2))) end(peer, action == 0);
     if (action < 7 && (action > 2 || rng_.chance(0.7))) start(peer);
     if (action > 6 && action < 11) begin_publishing(peer);
     const std::uint32_t other = action == 11 ? draw_peer() : 0;
@@ -233,6 +235,8 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
     for (int second = 0; second < count; ++second) pass(seconds{1});
   }
 
+  std::vector<std::string> further_names_;  // Only a test itself publishes to them.
+  std::vector<std::uint32_t> spared_;       // Random steps do not end these peers.
   Rng rng_{static_cast<std::uint64_t>(GetParam())};
   const bool has_folders_;
   const bool is_mixed_ = GetParam() > mixed_seeds;

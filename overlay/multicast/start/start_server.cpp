@@ -82,8 +82,10 @@ void StartServer::send_all_streams(Time now, const LinkInfo& to, bool history, E
     for (const KeptStream& kept : context_.kept->all())
       add_history(kept.tag, {next(kept.floor), kept.stored.frontier()});
   } else if (history) {
+    // A parent feeds a new leaf only above its highest event, and the leaf hears from no other member.
     context_.streams.each([&](StreamIndex index, const Stream& stream) {
-      add_history(stream.tag(), {first_cached(context_, index, stream.frontier()), stream.frontier()});
+      add_history(stream.tag(), {first_cached(context_, index, stream.frontier()),
+                                 to.leads_to_leaf() ? stream.highest() : stream.frontier()});
     });
   } else if (const Snapshot* snapshot = find_snapshot(now, to.peer)) {
     for (const Position& position : snapshot->positions) add(position.stream, position.upto);
