@@ -31,8 +31,8 @@ void RosterMachine::start(Time now, const OwnEntry& own, std::span<const Bytes> 
   status_.become_joining();
 }
 
-void RosterMachine::start(Time now, std::span<const RecordRef> cohort, std::span<const Bytes> contacts,
-                          Effects& fx) {
+void RosterMachine::start_by_pattern(Time now, std::span<const RecordRef> cohort,
+                                     std::span<const Bytes> contacts, Effects& fx) {
   BOATO_CHECK(status_.idle() && !has_sponsor());
   local_.use_pattern_entry(now, cohort.front());
   cohort_.set(cohort);
@@ -43,7 +43,7 @@ void RosterMachine::start(Time now, std::span<const RecordRef> cohort, std::span
 }
 
 void RosterMachine::add_cohort(Time now, std::span<const RecordRef> cohort) {
-  roster_.merge(now, cohort.subspan(1), [&](const MemberRecord& entry, Merge result) {
+  roster_.merge(now, cohort, [&](const MemberRecord& entry, Merge result) {
     if (result == Merge::added) status_.report(RosterChange::Kind::joined, entry.id);
   });
 }

@@ -42,7 +42,8 @@ class RosterMachine {
   void start(Time now, const OwnEntry& own, std::span<const Bytes> contacts, Effects& fx);
   // Joins with a pattern entry, which is the first of `cohort`. Without a contact, only the cohort's first
   // member is ready at once. Call add_cohort() when the changes of this call have been applied.
-  void start(Time now, std::span<const RecordRef> cohort, std::span<const Bytes> contacts, Effects& fx);
+  void start_by_pattern(Time now, std::span<const RecordRef> cohort, std::span<const Bytes> contacts,
+                        Effects& fx);
   void add_cohort(Time now, std::span<const RecordRef> cohort);
   // Signs and announces a new version of the own entry. The interest and the attributes must be within their
   // limits (checked).

@@ -111,6 +111,23 @@ TEST_F(NewNames, ReachASubscriberThatTheirRostersHaveRemoved) {
   EXPECT_EQ(heard.back()->events, sent);
 }
 
+TEST_F(NewNames, GiveAGapIfASubscriberCreatesOneAndCrashesAtOnce) {
+  traffic_of_names(1);
+  const Traffic before = site.traffic();
+  std::optional<Result<Topic>> topic;
+  start_call<Topic>(site.peer(5), open_name_call(site.peer(5), "dev/lost", {}, within),
+                    [&](Result<Topic> opened) { topic = std::move(opened); });
+  while (!topic) site.pass(milliseconds{1});
+  ASSERT_TRUE(TopicAccess::publish(**topic, bytes("lost"), {}));
+  while (frames(site.traffic() - before, wire::Kind::roster_join) == 0) site.pass(milliseconds{1});
+
+  site.crash(5);
+  heard.pop_back();
+  site.pass(minutes{2});
+
+  for (const Heard* each : heard) EXPECT_TRUE(each->last_gap_at.contains("dev/lost"));
+}
+
 TEST_F(NewNames, LeadARestartedPublisherToTheSubscribers) {
   traffic_of_names(1);
   site.crash(0);

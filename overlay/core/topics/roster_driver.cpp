@@ -110,16 +110,19 @@ void RosterDriver::join(Time now, TopicState& topic) {
   const TopicRecord* record = peer_.directory.find(topic.tag);
   const std::vector<Bytes> contacts = record ? contact_entries(*record) : std::vector<Bytes>{};
   const auto verified = record ? keep_verified_contacts(now, *record) : std::vector<RecordRef>{};
-  const auto cohort = record && may_join_by_pattern(topic, *record) ? pattern_members_.take_cohort(now, topic)
-                                                                    : std::vector<RecordRef>{};
+  auto cohort = record && may_join_by_pattern(topic, *record) ? pattern_members_.take_cohort(now, topic)
+                                                              : std::vector<RecordRef>{};
   if (cohort.empty())
     topic.roster().start(now, own_entry(topic), contacts, peer_.fx);
   else
-    topic.roster().start(now, cohort, contacts, peer_.fx);
+    topic.roster().start_by_pattern(now, cohort, contacts, peer_.fx);
   on_own_entry_changed(now, topic);
   apply_roster_changes(now, topic);
   // A first member has started by now. With its cohort, it would ask members that wait for it.
   if (cohort.size() < 2) return;
+  // The creator has an entry for this topic. If it crashes before that arrives, it must count as a member
+  // that this peer has never met, so that its first events become a gap.
+  std::erase_if(cohort, [creator = record->creator](const RecordRef& entry) { return entry->id == creator; });
   topic.roster().add_cohort(now, cohort);
   apply_roster_changes(now, topic);
 }
