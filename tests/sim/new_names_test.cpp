@@ -128,6 +128,15 @@ TEST_F(NewNames, GiveAGapIfASubscriberCreatesOneAndCrashesAtOnce) {
   for (const Heard* each : heard) EXPECT_TRUE(each->last_gap_at.contains("dev/lost"));
 }
 
+TEST_F(NewNames, NameASubscriberThatPublishesInTheirRecords) {
+  traffic_of_names(1);
+
+  for (std::uint32_t peer = 1; peer <= heard.size(); ++peer) publish(open(peer, last_name), "reply");
+  site.pass(seconds{2});
+
+  EXPECT_EQ(site.core(0).directory().find(last_name)->contacts.size(), heard.size() + 1);
+}
+
 TEST_F(NewNames, LeadARestartedPublisherToTheSubscribers) {
   traffic_of_names(1);
   site.crash(0);

@@ -94,10 +94,10 @@ std::vector<RecordRef> RosterDriver::keep_verified_contacts(Time now, const Topi
 bool RosterDriver::may_join_by_pattern(const TopicState& topic, const TopicRecord& record) const {
   const OwnEntry own = own_entry(topic);
   const auto is_own = [&](const TopicContact& contact) { return contact.peer == peer_.self.id; };
-  return record.implicit && topic.uses.matched() && !topic.name.starts_with("boato/") &&
-         (peer_.self.flags & wire::flag_takes_patterns) != 0 && !peer_.self.is_leaf() &&
-         (own.interest.empty() || own.interest == interest_everything) && !own.parent &&
-         own.resumption.after == 0 && std::ranges::none_of(record.contacts, is_own) &&
+  return record.implicit && topic.uses.matched() && !topic.uses.publishes() &&
+         !topic.name.starts_with("boato/") && (peer_.self.flags & wire::flag_takes_patterns) != 0 &&
+         !peer_.self.is_leaf() && (own.interest.empty() || own.interest == interest_everything) &&
+         !own.parent && own.resumption.after == 0 && std::ranges::none_of(record.contacts, is_own) &&
          std::ranges::none_of(record.farewells, is_own);
 }
 
@@ -125,6 +125,16 @@ void RosterDriver::join(Time now, TopicState& topic) {
   std::erase_if(cohort, [creator = record->creator](const RecordRef& entry) { return entry->id == creator; });
   topic.roster().add_cohort(now, cohort);
   apply_roster_changes(now, topic);
+}
+
+// The record's contacts are the trace from which a subscriber learns that it has missed a member's events.
+void RosterDriver::list_if_source(Time now, TopicState& topic) {
+  if (!topic.role.joined() || !topic.roster().is_by_pattern() || !(topic.uses.publishes() || topic.leaves))
+    return;
+  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
+  on_own_entry_changed(now, topic);
+  peer_.directory.offer_contact(now, topic.tag, topic.roster().own_statement(), peer_.self.flags,
+                                peer_.active_links(), peer_.fx);
 }
 
 void RosterDriver::leave(Time now, TopicState& topic) {

@@ -31,6 +31,8 @@ class RosterDriver {
   void set_patterns(std::vector<std::string> patterns) { pattern_members_.set_patterns(std::move(patterns)); }
   // The directory has verified a topic's contacts. While the result exists, no roster verifies them again.
   [[nodiscard]] std::vector<RecordRef> keep_verified_contacts(Time now, const TopicRecord& record) const;
+  // A pattern member that begins to publish, or to serve leaves, gets an entry for this topic alone.
+  void list_if_source(Time now, TopicState& topic);
   // Leaves the roster and the multicast mesh of a started topic.
   void leave(Time now, TopicState& topic);
   // A guest that only publishes stays outside the roster. This finds a member that forwards its events.

@@ -197,6 +197,7 @@ void TopicManager::apply_uses(Time now, TopicState& topic) {
     channels_.start(now, topic);
     topic.ordering->poll.review(now);
   }
+  rosters_.list_if_source(now, topic);
   if (topic.role.outside())
     rosters_.find_entry(now, topic);
   else if (!topic.role.joined())
