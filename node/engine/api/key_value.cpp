@@ -121,8 +121,11 @@ class KeyReader {
   ApiCall<KeyState> read(std::uint64_t committed, Time deadline) {
     if (!scan_) {
       const std::shared_ptr<TopicHandle> handle = current(TopicAccess::handle(topic_));
-      const Duration left = bounded(deadline - handle->peer->engine->now());
-      const auto poll = co_await poll_replicas(handle, std::string(key_), left);
+      const auto left = [&] { return bounded(deadline - handle->peer->engine->now()); };
+      auto poll = co_await poll_replicas(handle, std::string(key_), left());
+      // Another question takes one round trip, and the history takes several.
+      if (poll && !poll->is_agreed && poll->state.revision > 0)
+        poll = co_await poll_replicas(handle, std::string(key_), left());
       if (!poll) co_return poll.error();
       if (poll->is_agreed) co_return poll->state;
       committed = std::max(committed, poll->state.position);
