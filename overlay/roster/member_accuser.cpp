@@ -9,11 +9,21 @@
 #include <span>
 
 namespace boato {
+namespace {
+
+// A restarted leaf lacks the records of its former topics, so it cannot say farewell in them.
+bool is_shown_alive(const RosterContext& ctx, const PeerId& peer) {
+  const LinkInfo* link = ctx.links.find(peer);
+  const MemberRecord* member = ctx.roster.find(peer);
+  return link && !(member && ctx.roster.is_leaf(*member) && member->incarnation != link->incarnation);
+}
+
+}  // namespace
 
 // The accusation waits for a random time. Most members then hear enough accusers and stay silent.
 void MemberAccuser::on_unreachable(Time now, const PeerId& peer, Effects& fx) {
-  if (peer == ctx_.self.id || ctx_.linked(peer)) return;
-  suspicions_.apply_deferred(now, peer, fx);
+  if (peer == ctx_.self.id || is_shown_alive(ctx_, peer)) return;
+  if (!ctx_.linked(peer)) suspicions_.apply_deferred(now, peer, fx);
   if (!ctx_.roster.find(peer) || pending_.size() >= ctx_.config.accusations_max) return;
   if (std::ranges::find(pending_, peer, &Pending::accused) != pending_.end()) return;
   pending_.push_back({peer, now + ctx_.random_delay(ctx_.config.accuse_within)});
@@ -89,7 +99,7 @@ void MemberAccuser::on_deadline(Time now, Effects& fx) {
 
 bool MemberAccuser::resolve(Time now, const PeerId& accused, std::size_t limit, Effects& fx) {
   const MemberRecord* member = ctx_.roster.find(accused);
-  if (!member || ctx_.linked(accused)) return true;
+  if (!member || is_shown_alive(ctx_, accused)) return true;
   if (suspicions_.confirmed(accused)) {
     // This peer's own failed dial confirms the accusations that it learnt of late.
     reaper_.mark_failed(accused);

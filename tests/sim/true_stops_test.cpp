@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // What the nodes report when they stop at nearly the same time, while spare nodes can take over their topics.
+#include "overlay/roster/roster.hpp"
 #include "tests/sim/true_answers.hpp"
 
 namespace boato::sim {
@@ -69,6 +70,23 @@ TEST_P(TwoStops, LeaveNoHandOverUnfinishedIfOneIsOfASpareNode) {
   pass(seconds{11});
 
   EXPECT_THAT(unfinished, ElementsAre(IsEmpty(), IsEmpty()));
+}
+
+TEST_F(TrueAnswers, ALeafThatRestartsAtOnceLeavesTheTopicsOfItsLastRun) {
+  const std::uint32_t leaf = site.add_device(true);
+  const std::uint32_t parent = site.parent_of(leaf);
+  subscribe(leaf, "t");
+  const auto topic = open(parent, "t");
+  publish(topic, "before");
+  site.lifecycle().seeds().fix(leaf, {address_of(parent)});
+
+  site.crash(leaf);
+  site.lifecycle().start(leaf);
+  site.pass(seconds{30});
+
+  const PeerCore& core = site.core(parent);
+  ASSERT_EQ(site.parent_of(leaf), parent);
+  EXPECT_EQ(core.roster(core.directory().find("t")->tag)->find(site.core(leaf).self().id), nullptr);
 }
 
 }  // namespace

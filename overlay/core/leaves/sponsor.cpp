@@ -238,7 +238,7 @@ void Sponsor::accuse_orphans(Time now, const TopicState& topic) {
     const wire::RelayHints parents = dial_member(*member.record).relays;
     if (!parents.empty() && parents[0].id != peer_.self.id && roster.find(parents[0].id)) continue;
     // A leaf that has closed the topic without a parent answers with its farewell.
-    if (const LinkInfo* link = peer_.links.find(id))
+    if (const LinkInfo* link = peer_.links.find(id); link && link->incarnation == member.record->incarnation)
       peer_.fx.send(link->id, Flow::control, wire::Mesh{topic.tag, wire::MeshVerb::ask});
     else
       orphans.push_back(id);
