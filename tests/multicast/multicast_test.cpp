@@ -151,6 +151,20 @@ TEST(Multicast, AnAnswerEndsBehindItsBudgetAndIsAskedOnAtOnce) {
   EXPECT_GE(lab.at(0).counts[Counter::pulls_answered], 13U);
 }
 
+TEST(Multicast, AMeshRestsWhileItsOnlyCandidateDoesNotAnswer) {
+  Lab lab{2};
+  lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::mesh; };
+  const TopicTag tag = lab.open(0, Use::subscribe);
+  lab.open(1, Use::subscribe);
+  ASSERT_TRUE(lab.gather(tag));
+  lab.pass(seconds{60});
+  const std::uint64_t before = lab.at(0).counts[Counter::topic_deadlines];
+
+  lab.pass(seconds{60});
+
+  EXPECT_LT(lab.at(0).counts[Counter::topic_deadlines] - before, 45U);
+}
+
 TEST(Multicast, AnEventThatABusyMemberHoldsDoesNotBecomeAGap) {
   Lab lab{2};
   const TopicTag tag = lab.open(0, Use::publish);
