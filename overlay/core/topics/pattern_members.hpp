@@ -14,6 +14,8 @@
 
 namespace boato {
 
+class Roster;
+
 class PatternMembers {
  public:
   PatternMembers(PeerContext& peer, const TopicTable& topics) : peer_{peer}, topics_{topics} {}
