@@ -108,7 +108,7 @@ INSTANTIATE_TEST_SUITE_P(DeviceSeeds, SavedProgramWorld,
                          testing::Combine(testing::Values(102, 107, 1087, 2029, 2042, 3026, 3205, 3309, 3320,
                                                           7279, 20128, 20152, 20212, 20228, 20305, 30155,
                                                           30255, 30324, 40058, 40166, 53239, 55013, 55271,
-                                                          56221, 62129, 65151, 67183),
+                                                          56221, 62129, 65151, 67183, 71198),
                                           testing::Values(true)));
 INSTANTIATE_TEST_SUITE_P(NodeSeeds, SavedProgramWorld,
                          testing::Combine(testing::Values(4022, 8137, 8171, 8223, 20485, 31020, 50730, 51515,

@@ -20,7 +20,7 @@ struct StartEvidence {
 
   std::map<StreamTag, Bounds> streams;
   std::optional<std::uint64_t> number;  // The sequence numbers up to here are older than the call.
-  bool is_number_final = false;         // A quorum has named one, so no higher number had been given.
+  bool is_number_final = false;         // A quorum has dated every event, so no higher number is old.
   bool is_complete = false;             // A stream that is not listed had not begun.
   std::uint64_t revision = 0;           // It rises with each answer.
   std::set<PeerId> awaited;             // Events of these publishers wait for the evidence.

@@ -107,11 +107,11 @@ bool StartSurvey::advance(Time now, const Key& key, Survey& survey, const TopicR
       std::min(core_.in_touch_since(), survey.began_at) <= now - survey_members_link_within;
   if (record.replicas.empty() ? silent > 0 || !has_links : replicas < record.replicas.quorum()) return false;
   survey.quorum_at = std::min(survey.quorum_at, now);
-  if (!record.replicas.empty() && narrow_bounds(survey, record) && silent > 0 &&
-      now - survey.quorum_at < survey_members_link_within)
-    return false;
+  const bool has_doubt = !record.replicas.empty() && narrow_bounds(survey, record);
+  if (has_doubt && silent > 0 && now - survey.quorum_at < survey_members_link_within) return false;
+  // The number holds for the earliest possible time of the call. Events of unknown age have higher numbers.
   survey.evidence->is_number_final =
-      survey.evidence->number &&
+      survey.evidence->number && !has_doubt &&
       std::cmp_greater_equal(
           std::ranges::count_if(survey.witnesses,
                                 [](const auto& witness) { return witness.second.has_number; }),
