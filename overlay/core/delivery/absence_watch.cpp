@@ -257,6 +257,9 @@ bool AbsenceWatch::may_have_missed(const TopicState& topic, const Absence& absen
     return true;
   if (was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since) return true;
   if (topic.replication) return false;
+  // A leaf without a parent has not seen whether a witness was cut off from the members that have ended.
+  if (peer_.self.is_leaf() && absence.cause == Cause::alone && has_lost(topic, absence, Fate::ended, false))
+    return true;
   // The witness of a later outage may have joined as late as this peer.
   if (has_lost(topic, absence, Fate::returned, true))
     return absence.began_late && had_unseen_member(topic, absence);
