@@ -33,7 +33,7 @@ struct Send {
   Flow flow{};
   std::uint32_t offset = 0, size = 0;  // of the envelope in the arena
   EventRef body;
-  bool is_joined = false;  // The body has several batches, which the receiver may read.
+  bool is_joined = false;     // The body has several batches, which the receiver may read.
   std::uint16_t wait_ms = 0;  // The frame may wait so long for other frames on its link.
 };
 

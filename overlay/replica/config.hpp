@@ -16,7 +16,7 @@ struct JournalConfig {
   Duration defer_for = std::chrono::milliseconds{2};     // a write whose companion is on its way
   // An announcement or a commit position waits so long for another write. The voters' logs can restore both.
   Duration ride_for = std::chrono::milliseconds{250};
-  Duration stalled_after = std::chrono::seconds{2};      // without an answer of the store
+  Duration stalled_after = std::chrono::seconds{2};  // without an answer of the store
 };
 
 struct RamStoreConfig {

@@ -38,7 +38,7 @@ struct RosterConfig {
   Duration welcome_older_after = std::chrono::milliseconds{500};
   // Rosters that began from a cohort are almost always equal, so their comparisons wait in the link's digest.
   std::chrono::milliseconds cohort_digest_wait{850};
-  Duration retry_first = std::chrono::seconds{5};     // doubles to retry_max
+  Duration retry_first = std::chrono::seconds{5};  // doubles to retry_max
   Duration retry_max = std::chrono::seconds{60};
   Duration digest_every = std::chrono::seconds{10};
   Duration digest_after_news = std::chrono::seconds{1};     // what a comparison brought goes on from here

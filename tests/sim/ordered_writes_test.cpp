@@ -20,8 +20,8 @@ class OrderedWrites : public TrueAnswers {
 
 TEST_F(OrderedWrites, AnEventIsOneWriteAtTheLeader) {
   constexpr std::uint64_t events = 50;
-  std::vector<std::uint64_t> writes;
-  for (std::uint32_t node = 0; node < 3; ++node) writes.push_back(site.disks().find(node)->writes());
+  std::vector<std::uint64_t> writes(3);
+  for (std::uint32_t node = 0; node < 3; ++node) writes[node] = site.disks().find(node)->writes();
 
   for (std::uint64_t i = 0; i < events; ++i) {
     publish(topic, "next");

@@ -44,7 +44,7 @@ struct MulticastContext {
   bool on_disk = false;                        // the replicas keep their events over a restart
   Duration retain_for{0};                      // the age limit of the contract; 0: none
   Signing signing = Signing::publisher;
-  mutable SiteRings rings{};                   // read it through sites()
+  mutable SiteRings rings{};  // read it through sites()
   // The delivery queues must be told which events were filtered, because other streams wait for them.
   [[nodiscard]] bool ordered() const { return causal || decided; }
   // Earlier releases route only these topics by content. In the others, a target does not narrow the route.
