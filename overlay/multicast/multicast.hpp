@@ -63,8 +63,9 @@ class Multicast {
   void request_start(Time now, std::optional<LinkId> preferred, Effects& fx) {
     start_requester_.request(now, preferred, fx);
   }
-  // A replica starts at what it has stored, and must get everything above.
+  // This peer has created the topic.
   void on_created(Time now) { start_server_.on_created(now); }
+  // A replica starts at what it has stored, and must get everything above.
   void start_from_store(Time now);
   void stop_receiving();
   // It takes effect with the next request for start positions.

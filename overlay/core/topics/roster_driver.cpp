@@ -118,7 +118,8 @@ void RosterDriver::join(Time now, TopicState& topic) {
     topic.roster().start_by_pattern(now, cohort, contacts, peer_.fx);
   on_own_entry_changed(now, topic);
   apply_roster_changes(now, topic);
-  // A first member has started by now. With its cohort, it would ask members that wait for it.
+  // The cohort is added only now. A first member would otherwise ask it for start positions, while the
+  // cohort waits for that member.
   if (cohort.size() < 2) return;
   // The creator has an entry for this topic. If it crashes before that arrives, it must count as a member
   // that this peer has never met, so that its first events become a gap.
