@@ -34,8 +34,6 @@ struct RosterConfig {
   Duration alone_latest = std::chrono::seconds{20};   // while some contact shows a sign of life
   // A cohort's first member creates the roster of a topic without contacts. The others wait so long for it.
   Duration cohort_waits = std::chrono::seconds{1};
-  // A newcomer of an earlier release is welcomed so late, because the pattern entries must be replaced first.
-  Duration welcome_older_after = std::chrono::milliseconds{500};
   // Rosters that began from a cohort are almost always equal, so their comparisons wait in the link's digest.
   std::chrono::milliseconds cohort_digest_wait{850};
   Duration retry_first = std::chrono::seconds{5};  // doubles to retry_max

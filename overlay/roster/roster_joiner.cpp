@@ -38,7 +38,6 @@ void RosterJoiner::leave(Time now, Effects& fx) {
   contacts_.clear();
   fetcher_.clear();
   waiting_joiners_.clear();
-  welcome_at_ = never;
   ctx_.status.become_left();
 }
 
@@ -48,14 +47,16 @@ void RosterJoiner::on_contact(Time now, const RecordRef& contact, Effects& fx) {
   if (!welcomed()) try_contacts(now, fx);
 }
 
+// A peer of an earlier release gets no pattern entries. If it were welcomed before their issuers have
+// replaced them, it would publish as if those were no receivers.
+bool RosterJoiner::would_miss_members(const LinkInfo& joiner) const {
+  return ctx_.roster.census().by_pattern > 0 && (joiner.flags & wire::flag_takes_patterns) == 0;
+}
+
 // A peer that is joining itself answers once it is ready. Two peers that ask each other would wait for each
-// other, so they answer at once. A peer of an earlier release gets no pattern entries. If it were welcomed
-// before their issuers have replaced them, it would publish as if it had no receivers.
-void RosterJoiner::on_join(Time now, const LinkInfo& from, bool is_of_cohort, Effects& fx) {
-  const bool would_miss_members = ctx_.status.ready() && ctx_.roster.census().by_pattern > 0 &&
-                                  (from.flags & wire::flag_takes_patterns) == 0;
-  if (would_miss_members) welcome_at_ = std::min(welcome_at_, now + ctx_.config.welcome_older_after);
-  if (would_miss_members || !(ctx_.status.ready() || contacts_.asked(from.peer))) {
+// other, so they answer at once.
+void RosterJoiner::on_join(const LinkInfo& from, bool is_of_cohort, Effects& fx) {
+  if (would_miss_members(from) || !(ctx_.status.ready() || contacts_.asked(from.peer))) {
     if (waiting_joiners_.size() < ctx_.config.waiting_joins_max &&
         std::ranges::find(waiting_joiners_, from.id) == waiting_joiners_.end())
       waiting_joiners_.push_back(from.id);
@@ -67,10 +68,13 @@ void RosterJoiner::on_join(Time now, const LinkInfo& from, bool is_of_cohort, Ef
 }
 
 void RosterJoiner::welcome_waiting(Effects& fx) {
-  for (const LinkId link : waiting_joiners_)
-    if (ctx_.links.find(link)) send_welcome(link, ctx_.roster.all(), fx);
-  waiting_joiners_.clear();
-  welcome_at_ = never;
+  if (!ctx_.status.ready()) return;
+  std::erase_if(waiting_joiners_, [&](LinkId id) {
+    const LinkInfo* link = ctx_.links.find(id);
+    if (link && would_miss_members(*link)) return false;
+    if (link) send_welcome(id, ctx_.roster.all(), fx);
+    return true;
+  });
 }
 
 void RosterJoiner::send_welcome(LinkId to, std::span<const RingMember> members, Effects& fx) {
@@ -125,13 +129,12 @@ void RosterJoiner::on_dial_failed(Time now, const PeerId& peer, Effects& fx) {
 void RosterJoiner::on_deadline(Time now, Effects& fx) {
   on_failover(now, fetcher_.on_deadline(now, fx), fx);
   if (now >= alone_at_) become_ready(now, LinkId{}, fx);
-  if (now >= welcome_at_) welcome_waiting(fx);
   contacts_.on_deadline(now);
   try_contacts(now, fx);
 }
 
 Time RosterJoiner::next_deadline() const {
-  return std::min({alone_at_, welcome_at_, contacts_.next_deadline(), fetcher_.next_deadline()});
+  return std::min({alone_at_, contacts_.next_deadline(), fetcher_.next_deadline()});
 }
 
 // No further contact is asked while the roster is being fetched.

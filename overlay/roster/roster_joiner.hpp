@@ -41,10 +41,12 @@ class RosterJoiner {
   void on_contact(Time now, const RecordRef& contact, Effects& fx);
   [[nodiscard]] bool expects_welcome(const PeerId& from) const { return contacts_.asked(from); }
   // These three methods are called after the body of the message has been merged.
-  void on_join(Time now, const LinkInfo& from, bool is_of_cohort, Effects& fx);
+  void on_join(const LinkInfo& from, bool is_of_cohort, Effects& fx);
   void on_welcome(Time now, const LinkInfo& from, const wire::RosterWelcome& m, std::size_t body_bytes,
                   Effects& fx);
   void on_page(Time now, const LinkInfo& from, const wire::RosterPage& m, Effects& fx);
+  // Welcomes the newcomers that need wait no longer. Call it after the roster has changed.
+  void welcome_waiting(Effects& fx);
 
   void on_link_up(Time now, const PeerId& peer, Effects& fx);
   void on_link_down(Time now, const LinkInfo& link, CloseReason why, Effects& fx);
@@ -57,6 +59,7 @@ class RosterJoiner {
  private:
   [[nodiscard]] bool welcomed() const { return source_ != LinkId{}; }
   [[nodiscard]] bool seeking_welcome() const { return ctx_.status.joining() && !welcomed(); }
+  [[nodiscard]] bool would_miss_members(const LinkInfo& joiner) const;
   void try_contacts(Time now, Effects& fx);
   void extend_wait(Time now);
   void look_for_contact(Time now, Effects& fx);
@@ -65,7 +68,6 @@ class RosterJoiner {
   // `welcomed_by` is LinkId{} if this peer goes on alone.
   void become_ready(Time now, LinkId welcomed_by, Effects& fx);
   void send_welcome(LinkId to, std::span<const RingMember> members, Effects& fx);
-  void welcome_waiting(Effects& fx);
 
   const RosterContext& ctx_;
   LocalMember& local_;
@@ -78,8 +80,7 @@ class RosterJoiner {
   LinkId source_;                        // After a welcome, the roster is fetched over this link.
   Time alone_at_ = never;                // Without a welcome, this peer goes on alone at this time.
   Time alone_latest_{};                  // Signs of life postpone `alone_at_` up to this time.
-  std::vector<LinkId> waiting_joiners_;  // These links get their welcome when this peer is ready.
-  Time welcome_at_ = never;              // If it is ready already, they get it at this time.
+  std::vector<LinkId> waiting_joiners_;  // These links still wait for their welcome.
   bool expects_contact_ = false;
 };
 

@@ -91,7 +91,7 @@ Bytes RosterMachine::leave(Time now, Effects& fx) {
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterJoin&, Bytes body, Effects& fx) {
-  if (gossips() && receiver().on_join(now, from, body, false, fx)) joiner_.on_join(now, from, false, fx);
+  if (gossips() && receiver().on_join(now, from, body, false, fx)) joiner_.on_join(from, false, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::CohortJoin& m, Bytes body, Effects& fx) {
@@ -105,7 +105,7 @@ void RosterMachine::on(Time now, const LinkInfo& from, const wire::CohortJoin& m
     return;
   if (const MemberRecord* entry = roster_.find(from.peer); is_of_cohort && entry && is_pattern_entry(*entry))
     cohort_.add(*entry);
-  joiner_.on_join(now, from, is_of_cohort, fx);
+  joiner_.on_join(from, is_of_cohort, fx);
 }
 
 void RosterMachine::on(Time now, const LinkInfo& from, const wire::RosterWelcome& m, Bytes body,

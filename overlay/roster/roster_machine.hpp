@@ -83,6 +83,8 @@ class RosterMachine {
   void compare(LinkId with, Effects& fx);
   // This process did not run for a while, so it may have missed refutations.
   void on_process_paused(Time now);
+  // A newcomer of an earlier release waits for its welcome until no pattern entry is left.
+  void welcome_waiting(Effects& fx) { joiner_.welcome_waiting(fx); }
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const;
 

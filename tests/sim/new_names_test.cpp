@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The implicit names under a pattern share their roster entries and their mesh.
+#include "overlay/link/toy_crypto.hpp"
 #include "overlay/roster/roster.hpp"
 #include "tests/sim/true_answers.hpp"
+#include "tools/sim/cluster/authority.hpp"
 
 namespace boato::sim {
 namespace {
@@ -9,7 +11,8 @@ namespace {
 // Peer 0 publishes, and the others subscribe to a pattern.
 class NewNames : public TrueAnswers {
  protected:
-  explicit NewNames(std::uint32_t subscribers = 5) : TrueAnswers{{}, subscribers + 1} {
+  explicit NewNames(std::uint32_t subscribers = 5, const CoreConfig& core = {})
+      : TrueAnswers{core, subscribers + 1} {
     for (std::uint32_t peer = 1; peer <= subscribers; ++peer) heard.push_back(&subscribe(peer, "dev/#"));
     site.pass(seconds{5});
     send_under_new_name();
@@ -168,11 +171,35 @@ TEST_F(NewNames, ShowAllSubscribersToAPublisherOfAnEarlierRelease) {
   EXPECT_EQ(members(older).census().by_pattern, 0);
 }
 
+TEST_F(NewNames, LetAPublisherOfAnEarlierReleaseWaitForASlowSubscriber) {
+  const std::uint32_t older = site.lifecycle().add_peer();
+  site.lifecycle().machine(older).drop_flags(wire::flag_takes_patterns);
+  site.lifecycle().start(older);
+  traffic_of_names(1);
+  const TopicRecord& record = *site.core(0).directory().find(last_name);
+  std::uint32_t slow = 1;
+  while (std::ranges::count(record.contacts, site.core(slow).self().id, &TopicContact::peer) > 0) ++slow;
+  site.lifecycle().pause(slow);
+
+  std::optional<std::size_t> receivers;
+  std::optional<Topic> topic;
+  start_call<Topic>(site.peer(older), open_name_call(site.peer(older), last_name, {}, within),
+                    [&](Result<Topic> opened) {
+                      if (opened) topic = std::move(*opened);
+                      receivers = members(older).receivers().size();
+                    });
+  site.pass(milliseconds{2500});
+  site.lifecycle().resume(slow);
+  site.pass(seconds{1});
+
+  EXPECT_EQ(receivers, heard.size());
+}
+
 TEST_F(NewNames, EndWithoutGoodbyesOfTheSubscribers) {
   traffic_of_names(1);
-  ASSERT_TRUE(site.await([&] {
-    return !site.core(0).roster(site.core(0).directory().find(last_name)->tag);
-  }) || site.await([&] { return !site.core(0).roster(site.core(0).directory().find(last_name)->tag); }));
+  site.pass(minutes{5});  // The publisher keeps the topic open for longer than one wait lasts.
+  ASSERT_TRUE(
+      site.await([&] { return !site.core(0).roster(site.core(0).directory().find(last_name)->tag); }));
   site.pass(seconds{10});
   const Traffic before = site.traffic();
 
@@ -180,6 +207,45 @@ TEST_F(NewNames, EndWithoutGoodbyesOfTheSubscribers) {
   site.pass(seconds{10});
 
   EXPECT_EQ(frames(site.traffic() - before, wire::Kind::roster_spread), 0U);
+}
+
+// The publisher has another key and no memory, so only the subscribers know the earlier names.
+TEST_F(NewNames, ReachTheSubscribersFromAPublisherOnANewDisk) {
+  traffic_of_names(2);
+  site.crash(0);
+  site.lifecycle().wipe_disk(0);
+  site.lifecycle().replace_key(0);
+  site.lifecycle().start(0);
+
+  publish(open(0, last_name), "again");
+  sent.emplace_back("again");
+  traffic_of_names(2);
+
+  for (const Heard* each : heard) EXPECT_THAT(each->events, testing::UnorderedElementsAreArray(sent));
+}
+
+class GuardedNames : public NewNames {
+ protected:
+  static CoreConfig with_authority() {
+    CoreConfig config;
+    config.access.authority = Authority{toy_crypto()}.id();
+    return config;
+  }
+  GuardedNames() : NewNames{5, with_authority()} {}
+};
+
+TEST_F(GuardedNames, APatternEntryGivesNoRightBeyondTheGrant) {
+  const Rights only_one_name{{{{}, {"dev/2"}, {}}}, UINT64_MAX};
+  site.core(0).add_rule(Authority{toy_crypto()}.grant(site.core(1).self(), only_one_name, 2));
+  site.pass(seconds{10});
+
+  traffic_of_names(3);
+
+  EXPECT_GT(members(0).census().by_pattern, 0);
+  EXPECT_THAT(heard.front()->events, ElementsAre("dev/0"));
+  EXPECT_EQ(members(0).receivers().size(), heard.size() - 1);
+  heard.erase(heard.begin());
+  expect_all_heard();
 }
 
 }  // namespace

@@ -373,6 +373,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
     topic.roster().update_entry(now, own_entry(topic), fx);
     on_own_entry_changed(now, topic);
   }
+  topic.roster().welcome_waiting(fx);
 }
 
 void RosterDriver::follow_pattern_members(Time now, TopicState& topic,
