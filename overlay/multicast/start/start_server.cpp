@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::size_t start_snapshots_max = 16;  // Each takes 16 bytes per stream of the topic.
 constexpr Duration start_snapshot_lifetime = std::chrono::seconds{5};
-// Within this time after a topic's creation, a stream that the creator does not know has just begun.
+// For so long, a creator tells history readers to take every stream that it does not know from its first
+// event. That skips nothing. If the topic is older after all, the readers get gaps for the expired events.
 constexpr Duration new_topic_for = std::chrono::seconds{2};
 // So far back, batches are searched for missing causes even if nothing is known to wait.
 constexpr Duration causes_searched_least = std::chrono::seconds{5};
@@ -37,9 +38,8 @@ void StartServer::on(Time now, const LinkInfo& from, const wire::StartAsk& ask, 
     return fx.send(from.id, Flow::control, wire::HaveNot{context_.tag, {}});
   // A member that has not started knows few streams. If its answer counted as complete, the requester would
   // wait for all other streams from their first events.
-  const bool knows_whole_history = ask.early && created_at_ != never && now - created_at_ < new_topic_for;
-  if (participation_.started() || knows_whole_history ||
-      BOATO_MUTANT(mutant::newcomer_serves_start_positions))
+  const bool is_new_topic = ask.early && created_at_ != never && now - created_at_ < new_topic_for;
+  if (participation_.started() || is_new_topic || BOATO_MUTANT(mutant::newcomer_serves_start_positions))
     send_all_streams(now, from, ask.early, fx);
   else
     send_own_stream(now, from, ask.early, fx);
