@@ -4,11 +4,6 @@
 #include <algorithm>
 
 namespace boato {
-namespace {
-
-bool was_accepted_directly(const LinkInfo& link) { return link.relays == 0 && !link.dialed && !link.punched; }
-
-}  // namespace
 
 bool accepts_no_connections(const Self& self, const LinkTable& links) {
   if ((self.flags & wire::flag_circuits) == 0) return false;
@@ -16,17 +11,7 @@ bool accepts_no_connections(const Self& self, const LinkTable& links) {
   if (links.size() == 0 || !began_relayed(links.all().back().id)) return false;
   const auto relayed = [](const LinkInfo& link) { return link.relays > 0 || link.punched; };
   return std::ranges::any_of(links.all(), relayed) &&
-         std::ranges::none_of(links.all(), was_accepted_directly);
-}
-
-bool is_behind_slow_relay(const LinkTable& links) {
-  const auto is_slow_relay = [](const LinkInfo& link) {
-    return (link.congested || link.peer_congested) && leads_to_relay(link);
-  };
-  const auto is_relayed = [](const LinkInfo& link) { return link.relays > 0; };
-  return std::ranges::any_of(links.all(), is_slow_relay) &&
-         (std::ranges::any_of(links.all(), is_relayed) ||
-          std::ranges::none_of(links.all(), was_accepted_directly));
+         std::ranges::none_of(links.all(), &LinkInfo::was_accepted_directly);
 }
 
 wire::RelayHints home_relays(const Self& self, const LinkTable& links) {

@@ -8,11 +8,6 @@
 
 namespace boato {
 
-// A direct link to a peer that carries circuits.
-[[nodiscard]] inline bool leads_to_relay(const LinkInfo& link) {
-  return link.relays == 0 && (link.flags & wire::flag_relay) != 0;
-}
-
 // Work that this link's peer does for others is likely to cross relays.
 [[nodiscard]] inline bool needs_relays(const LinkInfo& link) { return link.relays > 0 || link.hidden; }
 
@@ -21,9 +16,5 @@ namespace boato {
 
 // The relays that such a peer keeps links to and names in its roster entries: the oldest, crowded ones last.
 [[nodiscard]] wire::RelayHints home_relays(const Self& self, const LinkTable& links);
-
-// This peer needs circuits, and a relay that may carry them is congested. A failed dial then says nothing
-// about its target.
-[[nodiscard]] bool is_behind_slow_relay(const LinkTable& links);
 
 }  // namespace boato

@@ -2,7 +2,6 @@
 #include "overlay/effects/link_table.hpp"
 
 #include "overlay/base/check.hpp"
-#include "overlay/effects/home_relays.hpp"
 
 #include <algorithm>
 
@@ -46,10 +45,20 @@ bool LinkTable::is_receiving(TopicTag topic) const {
   return std::ranges::any_of(links_, [&](const LinkInfo& link) { return link.transfer.brings(topic); });
 }
 
+bool LinkTable::is_behind_slow_relay() const {
+  const auto is_slow_relay = [](const LinkInfo& link) {
+    return (link.congested || link.peer_congested) && leads_to_relay(link);
+  };
+  const auto is_relayed = [](const LinkInfo& link) { return link.relays > 0; };
+  return std::ranges::any_of(links_, is_slow_relay) &&
+         (std::ranges::any_of(links_, is_relayed) ||
+          std::ranges::none_of(links_, &LinkInfo::was_accepted_directly));
+}
+
 bool LinkTable::is_congested() const {
   const auto counts = [](const LinkInfo& link) { return link.congested && !link.leads_to_leaf(); };
   return 2 * static_cast<std::size_t>(std::ranges::count_if(links_, counts)) > without_leaves() ||
-         is_behind_slow_relay(*this);
+         is_behind_slow_relay();
 }
 
 LinkInfo& LinkTable::add(const LinkUp& up, Time now) {

@@ -81,6 +81,7 @@ struct LinkInfo {
   bool peer_receiving = false;  // The other end of this relayed link reports a slow transfer.
   bool is_parent = false;       // This peer is a leaf, and the other end is its parent.
   Duration keep_alive{0};       // of the leaf at either end; 0: neither end is one
+  [[nodiscard]] bool was_accepted_directly() const { return relays == 0 && !dialed && !punched; }
   [[nodiscard]] bool leads_to_leaf() const { return (flags & wire::flag_leaf) != 0; }
 
   // A slow transfer takes events of the topic to the other end.
@@ -90,6 +91,11 @@ struct LinkInfo {
     return id == other.id || other.is_parent || (other_site && site == other.site);
   }
 };
+
+// A direct link to a peer that carries circuits.
+[[nodiscard]] inline bool leads_to_relay(const LinkInfo& link) {
+  return link.relays == 0 && (link.flags & wire::flag_relay) != 0;
+}
 
 class LinkTable {
  public:
@@ -103,7 +109,10 @@ class LinkTable {
   // A slow transfer takes the topic's events to that link's peer, or brings some to this peer.
   [[nodiscard]] bool is_sending(TopicTag topic, const LinkInfo& to) const;
   [[nodiscard]] bool is_receiving(TopicTag topic) const;
-  // Most links are congested, so this peer has a narrow way out.
+  // This peer needs circuits, and a relay that may carry them is congested. A failed dial then says nothing
+  // about its target.
+  [[nodiscard]] bool is_behind_slow_relay() const;
+  // Most links are congested, or a needed relay is, so this peer has a narrow way out.
   [[nodiscard]] bool is_congested() const;
   // Links to leaves do not count as load.
   [[nodiscard]] std::size_t without_leaves() const { return links_.size() - leaves_; }

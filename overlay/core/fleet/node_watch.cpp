@@ -4,7 +4,6 @@
 #include "overlay/base/address_kinds.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/core/base/address_evidence.hpp"
-#include "overlay/effects/home_relays.hpp"
 #include "overlay/effects/signing.hpp"
 #include "overlay/wire/attributes.hpp"
 
@@ -22,7 +21,7 @@ constexpr std::size_t entered_name_bytes_max = 64, entered_attribute_bytes_max =
 bool trusts_one_probe(const PeerContext& peer, const PeerId& silent) {
   constexpr std::size_t many_nodes = 32;
   const NodeEntry* node = peer.nodes.find(silent);
-  return peer.self.role != NodeRole::relay && !is_behind_slow_relay(peer.links) &&
+  return peer.self.role != NodeRole::relay && !peer.links.is_behind_slow_relay() &&
          (peer.nodes.present() < many_nodes || (node && node->stores && !peer.links.is_congested()));
 }
 

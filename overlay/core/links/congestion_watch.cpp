@@ -2,7 +2,6 @@
 #include "overlay/core/links/congestion_watch.hpp"
 
 #include "overlay/core/links/relay_driver.hpp"
-#include "overlay/effects/home_relays.hpp"
 
 namespace boato {
 namespace {
@@ -67,7 +66,7 @@ void CongestionWatch::review(Time now) {
     peer_.links.edit(link.id)->congested = is_congested;
     peer_.membership.show_life(link.id, peer_.fx);
   }
-  is_behind_slow_relay_ = is_behind_slow_relay(peer_.links);
+  is_behind_slow_relay_ = peer_.links.is_behind_slow_relay();
 }
 
 }  // namespace boato
