@@ -282,7 +282,7 @@ void CatchUp::on_expired(Time now, const StreamSpan& span, bool is_floor) {
 
 bool CatchUp::store(Time now, const LinkInfo& from, const EventRef& body, bool is_verified, Effects& fx) {
   const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
-  if (!batch || (batch->is_unsigned() && context_.signing != Signing::none)) return false;
+  if (!batch || !wire::suits(*batch, context_.signing)) return false;
   const StreamTag stream =
       wire::stream_tag(*context_.self.crypto, context_.topic, batch->publisher, batch->incarnation);
   const SeqRange events{batch->first, batch->last()};

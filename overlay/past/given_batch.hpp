@@ -21,9 +21,8 @@ namespace boato {
                                                                       const wire::PastGive& give,
                                                                       const EventRef& body, Effects& fx) {
   const auto batch = wire::parse_batch(body.bytes(), wire::payload_bytes_limit);
-  if (!batch) return std::nullopt;
-  if (batch->is_unsigned()) return signing == Signing::none ? std::optional{*batch} : std::nullopt;
-  if (!give.is_verified && from.id != LinkId{} && from.peer != batch->publisher &&
+  if (!batch || !wire::suits(*batch, signing)) return std::nullopt;
+  if (!batch->is_unsigned() && !give.is_verified && from.id != LinkId{} && from.peer != batch->publisher &&
       !wire::is_placeholder(*batch)) {
     fx.count(Counter::signatures_checked);
     if (!wire::signature_holds(*self.crypto, self.network, topic, *batch)) return std::nullopt;

@@ -290,7 +290,7 @@ bool signature_holds(const Crypto& crypto, const NetworkId& network, const Topic
 
 bool is_authentic(const Crypto& crypto, const NetworkId& network, const TopicId& topic, Signing signing,
                   const BatchView& batch) {
-  return batch.is_unsigned() ? signing == Signing::none : signature_holds(crypto, network, topic, batch);
+  return batch.is_unsigned() ? suits(batch, signing) : signature_holds(crypto, network, topic, batch);
 }
 
 EventRef signed_copy(const BatchView& batch, const BatchBuilder::Stamp& stamp, SlabPool& slabs) {

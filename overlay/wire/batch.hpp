@@ -189,6 +189,10 @@ struct SignedRoot {
 [[nodiscard]] bool signature_holds(const Crypto& crypto, const NetworkId& network, const TopicId& topic,
                                    const BatchView& batch);
 
+// False: the batch is unsigned, and the topic is not.
+[[nodiscard]] inline bool suits(const BatchView& batch, Signing signing) {
+  return !batch.is_unsigned() || signing == Signing::none;
+}
 // Whether a topic with this signing takes the batch from any member. A signed batch needs a valid signature
 // in an unsigned topic too, so it stays valid if a signed declaration replaces that topic.
 [[nodiscard]] bool is_authentic(const Crypto& crypto, const NetworkId& network, const TopicId& topic,

@@ -7,7 +7,7 @@
 namespace boato {
 
 bool BatchSignatures::verify(const wire::BatchView& batch, Effects& fx) {
-  if (batch.is_unsigned()) return context_.signing == Signing::none;
+  if (batch.is_unsigned()) return wire::suits(batch, context_.signing);
   if (BOATO_MUTANT(mutant::signatures_not_checked)) return true;
   const Crypto& crypto = *context_.self.crypto;
   loaded_ = nullptr;  // Verification may overwrite the hash tree.
