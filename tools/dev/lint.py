@@ -28,8 +28,9 @@ COMPILE_ERROR = "[clang-diagnostic-error]"
 ENTRY_POINTS = ("main", "LLVMFuzzerTestOneInput")
 # Each group is read as one unit, and so are all other files. node/c/ is apart because bugprone-exception-escape
 # follows every call path from its noexcept functions, which takes many minutes if it sees the engine's bodies.
+# tests/store/ is apart because its fixtures use the same names as those of tests/wire/.
 GROUPS = ("node/c/", "node/gateway/", "node/", "tests/fuzz/", "tests/gateway/amqp/", "tests/gateway/kafka/",
-          "tests/gateway/mqtt/", "tests/", "tools/")
+          "tests/gateway/mqtt/", "tests/store/", "tests/", "tools/")
 FINDING = re.compile(r"^(?=\S+:\d+:\d+: (?:warning|error): )", re.M)
 
 
