@@ -271,7 +271,7 @@ target_sources(boato PRIVATE
   core/dispatch/frame_router.cpp
   core/dispatch/history_router.cpp
   core/dispatch/joined_history.cpp
-  core/dispatch/older_rosters.cpp
+  core/dispatch/older_peers.cpp
   core/dispatch/topic_timers.cpp
   core/dispatch/waiting_reads.cpp
   core/ended/ended_context.cpp

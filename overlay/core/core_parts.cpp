@@ -2,10 +2,9 @@
 #include "overlay/core/core_parts.hpp"
 
 #include "overlay/core/access/read_guard.hpp"
-#include "overlay/core/access/unsigned_guard.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/core/dispatch/joined_history.hpp"
-#include "overlay/core/dispatch/older_rosters.hpp"
+#include "overlay/core/dispatch/older_peers.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
@@ -52,8 +51,7 @@ void CoreParts::prepare_effects() {
     digests.collect(last_step_, peer.fx);
     peer.casts.tell_with_other_frames(peer.fx);
     withhold_unreadable(last_step_, peer, topics);
-    withhold_pattern_entries(peer);
-    withhold_unsigned(peer);
+    withhold_from_older_peers(peer);
     join_history_frames(peer);
     if (!relays.carry_out(last_step_)) break;
     apply_link_events(last_step_);

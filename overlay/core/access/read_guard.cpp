@@ -5,27 +5,14 @@
 #include "overlay/base/text.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/interest/topic_interest.hpp"
-#include "overlay/wire/event_messages.hpp"
+#include "overlay/wire/batch_frames.hpp"
 #include "overlay/wire/event_topic.hpp"
-#include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/placeholder.hpp"
-#include "overlay/wire/selective_messages.hpp"
 
 #include <algorithm>
 
 namespace boato {
 namespace {
-
-template <class... Messages>
-std::optional<TopicTag> topic_of_frame(Bytes envelope) {
-  std::optional<TopicTag> topic;
-  const auto read = [&](auto message) {
-    if (wire::decode(envelope, message)) topic = message.topic;
-    return topic.has_value();
-  };
-  static_cast<void>((read(Messages{}) || ...));
-  return topic;
-}
 
 bool covers_event(const Rights& rights, std::string_view carrier, const wire::EventView& event) {
   const std::string_view name = wire::topic_of(event).name;
@@ -52,10 +39,6 @@ EventRef placeholder_for(Time now, PeerContext& peer, const LinkInfo& reader, To
 }
 
 }  // namespace
-
-std::optional<TopicTag> topic_of_batch_frame(Bytes envelope) {
-  return topic_of_frame<wire::Cast, wire::CastTo, wire::Repair, wire::PastGive>(envelope);
-}
 
 // The topics of request/reply carry no events. A requester checks the responder's grant for each name.
 bool may_receive(Time now, const PeerContext& peer, const PeerId& reader, std::string_view carrier) {
@@ -117,7 +100,7 @@ void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics) 
   for (Send& send : peer.fx.pending_sends()) {
     const LinkInfo* link = send.body.empty() || send.is_joined ? nullptr : peer.links.find(send.link);
     if (!link) continue;
-    const auto tag = topic_of_batch_frame(peer.fx.envelope(send));
+    const auto tag = wire::topic_of_batch_frame(peer.fx.envelope(send));
     const TopicState* topic = tag ? topics.find(*tag) : nullptr;
     if (!tag || (topic && topic->is_channel()) || wire::is_placeholder(wire::view_of(send.body.bytes())) ||
         may_read(now, peer, link->peer, *tag, send.body.bytes()))

@@ -8,9 +8,6 @@
 
 namespace boato {
 
-// Empty unless the body of the frame is a batch.
-[[nodiscard]] std::optional<TopicTag> topic_of_batch_frame(Bytes envelope);
-
 // Whether the reader's grant covers any name of the carrier topic.
 [[nodiscard]] bool may_receive(Time now, const PeerContext& peer, const PeerId& reader,
                                std::string_view carrier);

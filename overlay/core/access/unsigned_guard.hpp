@@ -10,8 +10,4 @@ namespace boato {
 // False: the batch is unsigned, and the topic is not. The drop is counted.
 [[nodiscard]] bool admit_signing(PeerContext& peer, const TopicState& topic, Bytes batch);
 
-// Removes the pending frames that would bring an unsigned batch to an earlier release, which would close the
-// link. Such a peer is a member only until it learns of the unsigned declaration.
-void withhold_unsigned(PeerContext& peer);
-
 }  // namespace boato
