@@ -263,6 +263,7 @@ target_sources(boato PRIVATE
   core/delivery/number_server.cpp
   core/delivery/past_positions.cpp
   core/delivery/voter_queries.cpp
+  core/delivery/witness_exchange.cpp
   core/directory/directory_follower.cpp
   core/directory/lease_keeper.cpp
   core/directory/name_lookup.cpp

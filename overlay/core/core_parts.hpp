@@ -80,7 +80,7 @@ class CoreParts {
   FrameRouter router{peer,           topics, storage,     replicas,      readers,    delivery, rosters,
                      reconfigurator, survey, views,       introductions, identities, checks,   anti_entropy,
                      names,          leases, links,       relays,        direct,     access,   fleet,
-                     opener,         uplink, record_feed, sponsor,       outbox};
+                     opener,         uplink, record_feed, sponsor,       outbox,     absences};
   Addressee addressee;
 
  private:

@@ -144,6 +144,9 @@ enum class Kind : std::uint8_t {
   leaf_frontiers = 180,
   leaf_former_members = 181,
   leaf_absence = 182,
+  // delivery: who was present while a subscriber was absent
+  witness_query = 184,
+  witness_answer = 185,
   // history: the index by number
   index_read = 200,
   index_page = 201,

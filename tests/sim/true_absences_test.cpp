@@ -322,6 +322,36 @@ TEST_F(TrueAnswers, APatternGetsNoEventAgainWhenADeclarationRevivesARemovedTopic
   EXPECT_THAT(heard.events, ElementsAre("event", "later"));
 }
 
+TEST_P(ReturningSubscriber, GetsTheEventOrAGapIfTheOtherSubscriberWasAbsentToo) {
+  const std::uint32_t other = site.add_device(false);
+  Heard& heard_by_other = subscribe(other, "t");
+  site.pass(seconds{10});
+  site.cut_off({device});
+  site.lifecycle().pause(other);
+  site.pass(seconds{20});
+  publish_and_leave();
+  site.lifecycle().resume(other);
+  reconnect();
+
+  // A leaf's parent has kept the event.
+  for (const Heard* each : {heard, &heard_by_other}) {
+    EXPECT_EQ(each->events.size(), GetParam() ? 1U : 0U);
+    EXPECT_EQ(each->gaps.size(), GetParam() ? 0U : 1U);
+  }
+}
+
+TEST_P(ReturningSubscriber, GetsTheEventAndNoGapIfAnotherSubscriberWasPresent) {
+  subscribe(site.add_device(false), "t");
+  site.pass(seconds{10});
+  site.cut_off({device});
+  site.pass(seconds{20});
+  publish_and_leave();
+  reconnect();
+
+  EXPECT_THAT(heard->events, ElementsAre("event"));
+  EXPECT_THAT(heard->gaps, IsEmpty());
+}
+
 // The other subscriber has joined as late as the pattern, so it is no witness for the time before.
 TEST_F(TrueAnswers, AnOutageDoesNotHideThatAPatternHasMatchedLate) {
   const std::uint32_t publisher = site.add_device(false);

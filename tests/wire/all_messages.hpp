@@ -16,6 +16,7 @@
 #include "overlay/wire/roster_messages.hpp"
 #include "overlay/wire/selective_messages.hpp"
 #include "overlay/wire/view_messages.hpp"
+#include "overlay/wire/witness_messages.hpp"
 
 #include <tuple>
 
@@ -30,7 +31,7 @@ using AllMessages =
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
                NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns, LeafHello, LeafWatch,
                IndexRead, IndexPage, LeafJoin, LeafRoster, LeafFrontiers, LeafFormerMembers, LeafAbsence,
-               Ended, OutageQuery, OutageAnswer, NameUndecided, TakenAsk>;
+               Ended, OutageQuery, OutageAnswer, NameUndecided, TakenAsk, WitnessQuery, WitnessAnswer>;
 
 // f.operator()<M>() for each.
 template <class F>

@@ -11,6 +11,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 namespace boato {
@@ -172,6 +173,7 @@ void AbsenceWatch::begin_own_absence(Time since) {
     Absence& absence = absence_in(*topic, since);
     if (std::exchange(absence.cause, Cause::own) == Cause::silence) absence.since = since;
     absence.judge_at = never;
+    witnesses_.cancel(topic->tag);
     for (const RingMember& member : topic->members().all()) note_lost(absence, *member.record, true);
   }
 }
@@ -205,11 +207,17 @@ AbsenceWatch::Fate AbsenceWatch::fate_of(const TopicState& topic, const Absence&
   return has_restarted || topic.multicast.judge().holders().has_ended(peer) ? Fate::ended : Fate::unknown;
 }
 
-bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fate fate,
-                            bool must_take_all) const {
-  return std::ranges::any_of(absence.lost, [&](const Lost& lost) {
-    return (lost.takes_all || !must_take_all) && fate_of(topic, absence, lost) == fate;
-  });
+bool AbsenceWatch::has_lost(const TopicState& topic, const Absence& absence, Fate fate) const {
+  return std::ranges::any_of(absence.lost,
+                             [&](const Lost& lost) { return fate_of(topic, absence, lost) == fate; });
+}
+
+std::vector<PeerId> AbsenceWatch::possible_witnesses(const TopicState& topic, const Absence& absence) const {
+  std::vector<PeerId> members;
+  for (const Lost& lost : absence.lost)
+    if (lost.takes_all && fate_of(topic, absence, lost) == Fate::returned)
+      members.push_back(lost.process.publisher);
+  return members;
 }
 
 // A member that has run beyond this peer's reach during the whole absence has kept the record alive, unless
@@ -223,9 +231,9 @@ bool AbsenceWatch::has_kept_record(const TopicState& topic, const Absence& absen
          (absence.cause == Cause::alone && std::ranges::any_of(absence.known, is_keeper));
 }
 
-// The topic's record names a process that has come and gone without this peer's notice. While this peer was
+// The processes in the topic's record that have come and gone without this peer's notice. While this peer was
 // out of touch, even a subscriber counts, because it may have been the only holder of a guest's event.
-bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& absence) const {
+std::vector<StreamKey> AbsenceWatch::unseen_members(const TopicState& topic, const Absence& absence) const {
   constexpr Duration joins_within = std::chrono::seconds{1};
   const bool was_away =
       absence.cause == Cause::own || peer_.reach.in_touch_since() > absence.since + joins_within;
@@ -236,7 +244,7 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
                     (absence.cause == Cause::alone || gone.last->subscribes());
            });
   };
-  return std::ranges::any_of(traces_.named_in(topic), [&](const StreamKey& process) {
+  const auto is_unseen = [&](const StreamKey& process) {
     if (traces_.was_parent(topic, process)) return false;
     // The roster also lists a member that has crashed unnoticed, until it counts as failed.
     const Gone* gone = topic.members().find_gone(process.publisher);
@@ -244,33 +252,58 @@ bool AbsenceWatch::had_unseen_member(const TopicState& topic, const Absence& abs
     const bool was_listed = traces_.was_in_roster(topic, process) && !has_failed;
     return !absence.known.contains(process) && !has_process(topic.members(), process) &&
            process.publisher != peer_.self.id && ((was_away && !was_listed) || !was_met(process));
-  });
+  };
+  std::vector<StreamKey> unseen = traces_.named_in(topic);
+  std::erase_if(unseen, std::not_fn(is_unseen));
+  return unseen;
 }
 
-// A witness has had every event for all members. It has not had all filtered and targeted ones.
-bool AbsenceWatch::may_have_missed(const TopicState& topic, const Absence& absence) const {
+// Not even a witness has expired events, or the filtered and targeted ones of an ended publisher.
+bool AbsenceWatch::is_beyond_repair(const TopicState& topic, const Absence& absence) const {
   const Duration retention =
       topic.replication ? topic.contract().retain_for : wire::retention_in_caches(topic.contract());
   const bool was_away = absence.cause == Cause::own || absence.cause == Cause::silence;
   if ((was_away || topic.replication) && retention > Duration{0} &&
       absence.judge_at - absence_settles_after - absence.since > retention)
     return true;
-  if (was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since) return true;
+  return was_away && !topic.replica() && topic.multicast.orphans_revealed_at() > absence.since;
+}
+
+std::optional<bool> AbsenceWatch::may_have_missed(Time now, const TopicState& topic, const Absence& absence) {
+  if (absence.is_told_by_parent || is_beyond_repair(topic, absence)) return true;
   if (topic.replication) return false;
-  // A leaf without a parent has not seen whether a witness was cut off from the members that have ended.
-  if (peer_.self.is_leaf() && absence.cause == Cause::alone && has_lost(topic, absence, Fate::ended, false))
-    return true;
+  const std::vector<PeerId> candidates = possible_witnesses(topic, absence);
+  // After a silence without a witness, the review of the traces finds the unseen members.
+  std::vector<StreamKey> ended;
+  if (absence.cause != Cause::silence || !candidates.empty()) ended = unseen_members(topic, absence);
   // The witness of a later outage may have joined as late as this peer.
-  if (has_lost(topic, absence, Fate::returned, true))
-    return absence.began_late && had_unseen_member(topic, absence);
-  return has_lost(topic, absence, Fate::ended, false) ||
-         (absence.may_lack_traces && !has_kept_record(topic, absence)) ||
-         (absence.cause != Cause::silence && had_unseen_member(topic, absence));
+  if (absence.began_late && !ended.empty()) return true;
+  for (const Lost& lost : absence.lost)
+    if (fate_of(topic, absence, lost) == Fate::ended) ended.push_back(lost.process);
+  if (ended.empty() && (!absence.may_lack_traces || has_kept_record(topic, absence))) return false;
+  const auto verdict = witnesses_.ask(now, topic, {absence.since, std::move(ended)}, candidates);
+  if (verdict == WitnessExchange::Verdict::pending) return std::nullopt;
+  return verdict == WitnessExchange::Verdict::unwitnessed;
+}
+
+// A member that has only lost touch with some others is a witness for the rest.
+void AbsenceWatch::on(Time now, const LinkInfo& from, const wire::WitnessQuery& query) {
+  const TopicState* topic = topics_.find(query.topic);
+  if (!topic || !needs_absence_watch(*topic) || awaits_admission(*topic)) return;
+  const MemberRecord* own = topic->members().find(peer_.self.id);
+  if (!own || own->interest != Interest::everything) return;
+  std::vector<StreamKey> met = traces_.former_members(*topic);
+  if (const auto pending = absences_.find(topic->tag); pending != absences_.end()) {
+    const Absence& absence = pending->second;
+    if (absence.cause != Cause::silence || absence.may_lack_traces) return;
+    for (const Lost& lost : absence.lost) std::erase(met, lost.process);
+  }
+  witnesses_.answer(now, from.id, *topic, query, met);
 }
 
 bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
   if (absence.judge_at == never &&
-      (has_lost(topic, absence, Fate::returned, false) || has_lost(topic, absence, Fate::ended, false))) {
+      (has_lost(topic, absence, Fate::returned) || has_lost(topic, absence, Fate::ended))) {
     absence.judge_at = now + absence_settles_after;
     note_return(now, absence.since);
   }
@@ -283,13 +316,11 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
 
   // A suspected member may have ended during the absence, so its entry proves nothing yet.
   if (absence.cause == Cause::own && has_suspect_in_small_roster(topic.members())) return false;
-  if (std::exchange(absence.is_told_by_parent, false) || may_have_missed(topic, absence)) {
-    if (topic.uses.delivers()) report(topic.tag, absence.since);
-    tell_leaves(now, topic, absence.since);
-    traces_.restart(now, topic);
-  } else if (has_lost(topic, absence, Fate::returned, true)) {
-    traces_.restart(now, topic);
-  }
+  const std::optional<bool> is_gap = may_have_missed(now, topic, absence);
+  if (!is_gap) return false;
+  witnesses_.cancel(topic.tag);
+  if (*is_gap) give_gap(now, topic, absence.since);
+  if (*is_gap || !possible_witnesses(topic, absence).empty()) traces_.restart(now, topic);
   if (absence.cause != Cause::own) absence.cause = Cause::silence;
   std::erase_if(absence.lost, [&](const Lost& lost) {
     const Fate fate = fate_of(topic, absence, lost);
@@ -297,7 +328,7 @@ bool AbsenceWatch::judge(Time now, const TopicState& topic, Absence& absence) {
     return fate != Fate::unknown;
   });
   absence.judge_at = never;
-  absence.may_lack_traces = absence.began_late = false;
+  absence.may_lack_traces = absence.began_late = absence.is_told_by_parent = false;
   return absence.lost.empty();
 }
 
@@ -338,7 +369,9 @@ void AbsenceWatch::review_traces(Time now) {
     const TopicState* topic = topics_.find(member.first);
     return !topic || !topic->members().find_gone(member.second.publisher);
   });
-  traces_.forget_if([&](TopicTag tag) { return topics_.find(tag) == nullptr; });
+  const auto has_ended = [&](TopicTag tag) { return topics_.find(tag) == nullptr; };
+  traces_.forget_if(has_ended);
+  witnesses_.forget_if(has_ended);
   for (const auto& topic : topics_.all()) {
     if (topic->replication || topic->is_channel()) continue;
     const auto absence = absences_.find(topic->tag);
@@ -346,9 +379,7 @@ void AbsenceWatch::review_traces(Time now) {
     const std::optional<Time> since = traces_.review(*topic);
     if (!since) continue;
     traces_.restart(now, *topic);
-    if (!needs_absence_watch(*topic)) continue;
-    if (topic->uses.delivers()) report(topic->tag, *since);
-    tell_leaves(now, *topic, *since);
+    if (needs_absence_watch(*topic)) give_gap(now, *topic, *since);
   }
 }
 
@@ -365,6 +396,12 @@ void AbsenceWatch::watch_crowded_topics(Time now) {
         !topic->history_server->transfer)
       replicas_.start_state_transfer(now, topics_.edit(*topic), r.set, r.number);
   }
+}
+
+void AbsenceWatch::give_gap(Time now, const TopicState& topic, Time since) {
+  if (topic.uses.delivers()) report(topic.tag, since);
+  tell_leaves(now, topic, since);
+  witnesses_.note_gap(now, topic.tag);
 }
 
 void AbsenceWatch::tell_patterns(Time now, Time since) {

@@ -5,11 +5,13 @@
 #pragma once
 
 #include "overlay/core/delivery/member_traces.hpp"
+#include "overlay/core/delivery/witness_exchange.hpp"
 #include "overlay/core/replicas/replica_manager.hpp"
 #include "overlay/roster/member.hpp"
 #include "overlay/stream/stream_key.hpp"
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -36,6 +38,8 @@ class AbsenceWatch {
   // The overlay may have forgotten publishers that came and went since then, without this peer's notice.
   enum class Traces : std::uint8_t { of_implicit_topics, all };
   void on_traces_lost(Time now, Time since, Traces traces);
+  void on(Time now, const LinkInfo& from, const wire::WitnessQuery& query);
+  void on(const LinkInfo&, const wire::WitnessAnswer& answer) { witnesses_.on(answer); }
   [[nodiscard]] MemberTraces& traces() { return traces_; }
   // Call it every second.
   void sweep(Time now);
@@ -75,15 +79,20 @@ class AbsenceWatch {
   void note_return(Time now, Time absent_since);
   void end_own_absence(Time now);
   [[nodiscard]] Fate fate_of(const TopicState& topic, const Absence& absence, const Lost& lost) const;
-  [[nodiscard]] bool has_lost(const TopicState& topic, const Absence& absence, Fate fate,
-                              bool must_take_all) const;
+  [[nodiscard]] bool has_lost(const TopicState& topic, const Absence& absence, Fate fate) const;
+  // The returned members that receive every event.
+  [[nodiscard]] std::vector<PeerId> possible_witnesses(const TopicState& topic, const Absence& absence) const;
   [[nodiscard]] bool has_kept_record(const TopicState& topic, const Absence& absence) const;
-  [[nodiscard]] bool had_unseen_member(const TopicState& topic, const Absence& absence) const;
-  [[nodiscard]] bool may_have_missed(const TopicState& topic, const Absence& absence) const;
+  [[nodiscard]] std::vector<StreamKey> unseen_members(const TopicState& topic, const Absence& absence) const;
+  [[nodiscard]] bool is_beyond_repair(const TopicState& topic, const Absence& absence) const;
+  // Empty while the answer of a witness is awaited.
+  [[nodiscard]] std::optional<bool> may_have_missed(Time now, const TopicState& topic,
+                                                    const Absence& absence);
   // Returns true when the absence is settled.
   bool judge(Time now, const TopicState& topic, Absence& absence);
   void review_traces(Time now);
   void watch_crowded_topics(Time now);
+  void give_gap(Time now, const TopicState& topic, Time since);
   void tell_patterns(Time now, Time since);
   void tell_leaves(Time now, const TopicState& topic, Time since);
   void report(TopicTag topic, Time since);
@@ -93,6 +102,7 @@ class AbsenceWatch {
   ReplicaManager& replicas_;
   std::map<TopicTag, Absence> absences_;
   MemberTraces traces_{peer_};
+  WitnessExchange witnesses_{peer_};
   // The former members whose end has been judged, while the roster remembers them.
   std::set<std::pair<TopicTag, StreamKey>> judged_;
   std::map<PeerId, Time> undialled_;  // the listed members whose last dial had no answer

@@ -57,6 +57,18 @@ bool MemberTraces::was_in_roster(const TopicState& topic, const StreamKey& proce
   return member && member->was_in_roster;
 }
 
+std::vector<StreamKey> MemberTraces::former_members(const TopicState& topic) const {
+  std::vector<StreamKey> processes;
+  const auto traces = topics_.find(topic.tag);
+  if (traces == topics_.end()) return processes;
+  for (const Noted& member : traces->second.noted) {
+    const MemberRecord* entry = topic.members().find(member.process.publisher);
+    if (member.was_in_roster && !(entry && entry->incarnation == member.process.incarnation))
+      processes.push_back(member.process);
+  }
+  return processes;
+}
+
 bool MemberTraces::was_parent(const TopicState& topic, const StreamKey& process) const {
   const Noted* member = find_noted(topic, process);
   return member && member->was_parent;

@@ -27,6 +27,8 @@ class MemberTraces {
   void note_farewell(const TopicState& topic, const PeerId& member);
   // The process is among the last ones that this peer has had in its roster.
   [[nodiscard]] bool was_in_roster(const TopicState& topic, const StreamKey& process) const;
+  // The members that this peer has had in its roster, and that have gone from it.
+  [[nodiscard]] std::vector<StreamKey> former_members(const TopicState& topic) const;
   // The process has admitted this leaf as its parent, and has thereby reported its streams.
   [[nodiscard]] bool was_parent(const TopicState& topic, const StreamKey& process) const;
   // The members that the topic's record names. A leaf's record names none, so it lists the noted ones.

@@ -561,6 +561,9 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::leaf_absence: return to<wire::LeafAbsence>(uplink_, f);
     case Kind::leaf_frontiers: return to_multicast<wire::LeafFrontiers>(f);
 
+    case Kind::witness_query: return to<wire::WitnessQuery>(absences_, f);
+    case Kind::witness_answer: return to<wire::WitnessAnswer>(absences_, f);
+
     case Kind::direct: return to<wire::Direct>(direct_, f);
     case Kind::view_ask: return to<wire::ViewAsk>(views_, f);
     case Kind::view_tell: return to<wire::ViewTell>(views_, f);

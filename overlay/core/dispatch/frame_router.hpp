@@ -39,7 +39,7 @@ class FrameRouter {
               AntiEntropy& anti_entropy, NameLookup& names, LeaseKeeper& leases, LinkManager& links,
               RelayDriver& relays, DirectMessages& direct, AccessGossip& access, Fleet& fleet,
               ReplicaOpener& opener, Uplink& uplink, RecordFeed& records, Sponsor& sponsor,
-              DiskOutbox& outbox)
+              DiskOutbox& outbox, AbsenceWatch& absences)
       : peer_{peer},
         topics_{topics},
         storage_{storage},
@@ -65,6 +65,7 @@ class FrameRouter {
         records_{records},
         sponsor_{sponsor},
         outbox_{outbox},
+        absences_{absences},
         history_{peer, topics, storage, readers},
         farewell_{peer.self, peer.slabs} {}
 
@@ -156,6 +157,7 @@ class FrameRouter {
   RecordFeed& records_;
   Sponsor& sponsor_;
   DiskOutbox& outbox_;
+  AbsenceWatch& absences_;
   HistoryRouter history_;
   WaitingReads reads_{topics_, storage_.disk_journal()};
   Farewell farewell_;
