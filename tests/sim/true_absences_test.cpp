@@ -352,6 +352,30 @@ TEST_P(ReturningSubscriber, GetsTheEventAndNoGapIfAnotherSubscriberWasPresent) {
   EXPECT_THAT(heard->gaps, IsEmpty());
 }
 
+class LeafWithAPattern : public TrueAnswers, public testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(ParentSubscribesOrNot, LeafWithAPattern, testing::Bool());
+
+// The publisher gives a receipt before it knows of a subscriber, and crashes at some point of their joins.
+TEST_P(LeafWithAPattern, GetsTheFirstEventOfACrashedPublisherOrAGap) {
+  const std::uint32_t leaf = site.add_device(true), publisher = site.add_device(false);
+  const Heard& heard = subscribe(leaf, "dev/#");
+  if (GetParam()) subscribe(site.parent_of(leaf), "dev/#");
+  site.pass(seconds{10});
+
+  for (int ms = 40; ms <= 400; ms += 20) {
+    const std::string name = "dev/" + std::to_string(ms);
+    const auto topic = open(publisher, name);
+    ASSERT_TRUE(topic && TopicAccess::publish(*topic, bytes(name), {}));
+    site.pass(milliseconds{ms});
+    site.crash(publisher);
+    site.pass(seconds{1});
+    site.lifecycle().start(publisher);
+    site.pass(minutes{3});
+
+    EXPECT_TRUE(std::ranges::count(heard.events, name) == 1 || heard.last_gap_at.contains(name)) << name;
+  }
+}
+
 // The other subscriber has joined as late as the pattern, so it is no witness for the time before.
 TEST_F(TrueAnswers, AnOutageDoesNotHideThatAPatternHasMatchedLate) {
   const std::uint32_t publisher = site.add_device(false);

@@ -126,6 +126,10 @@ Time TopicState::ended_deadline() const {
   return std::min(ended->next_deadline(), loads ? ended->loading.read_from : never);
 }
 
+bool TopicState::misses_events() const {
+  return multicast.puller().missing() > 0 || (wants_events() && !streams.heard().empty());
+}
+
 bool TopicState::knows_quorum() const {
   if (!replication) return true;
   const auto is_member = [&](const PeerId& voter) { return members().find(voter) != nullptr; };
@@ -135,8 +139,7 @@ bool TopicState::knows_quorum() const {
 
 bool TopicState::has_all_announcements(Time now, std::uint64_t number) {
   TopicState& numbers = channel();
-  bool is_complete = numbers.multicast.judge().knows_frontiers(now, number) &&
-                     numbers.multicast.puller().missing() == 0 && numbers.streams.heard().empty();
+  bool is_complete = numbers.multicast.judge().knows_frontiers(now, number) && !numbers.misses_events();
   numbers.streams.each(
       [&](StreamIndex, const Stream& stream) { is_complete = is_complete && stream.complete(); });
   return is_complete;

@@ -103,6 +103,8 @@ class TopicState {
   // It receives every event, whatever the application wants.
   [[nodiscard]] bool takes_all() const { return replica() || leaves; }
   [[nodiscard]] bool wants_events() const { return uses.delivers() || takes_all() || is_channel(); }
+  // It knows of events that have neither arrived nor been judged as lost.
+  [[nodiscard]] bool misses_events() const;
   // A total order is delivered from its first number, so this peer's own earlier events are delivered too.
   [[nodiscard]] bool starts_at_first_number() const { return delivery.total() && multicast.wants_history(); }
   // An order channel has everything that was announced before this peer joined.

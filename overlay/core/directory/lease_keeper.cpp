@@ -52,7 +52,7 @@ bool LeaseKeeper::enabled() const { return (peer_.self.flags & wire::flag_lifecy
 bool LeaseKeeper::is_used(Time now, const TopicState& topic) const {
   // The parent decides when a leaf's topic ends.
   if (topic.roster().has_sponsor() || (topic.leaves && topic.leaves->name_topic())) return true;
-  if (topic.uses.named() || topic.multicast.puller().missing() > 0) return true;
+  if (topic.uses.named() || topic.misses_events()) return true;
   return !topics_.crowded() && (caches_events(topic, peer_.cache) || awaits_lost_member(now, topic));
 }
 

@@ -110,7 +110,7 @@ void Uplink::on_unknown(Time now, TopicState& topic) {
   if (!record) return;
   if (record->implicit && !topic.uses.named()) {
     peer_.directory.release(tag);
-    manager_.destroy(now, topic);
+    manager_.destroy_expired(now, topic);
     return peer_.fx.tell({TopicNotice::Kind::ended, tag, {}, 0, {}});
   }
   std::vector<std::byte> statements;

@@ -144,6 +144,9 @@ void TopicManager::start_own_stream_after(Time now, TopicState& topic, Seq last)
 // All peers release an expired record within seconds, so a pattern subscriber need not tell them that it
 // leaves. If the topic goes on after all, its record returns and the pattern joins again.
 void TopicManager::destroy_expired(Time now, TopicState& topic) {
+  // A leaf cannot renew the lease, so its search for missing events ends here.
+  if (topic.uses.delivers() && topic.misses_events())
+    topic.multicast.report_unproven(now, LossCause::publisher_gone, peer_.fx);
   if (topic.uses.matched() && topic.own_stream.empty() && !topic.roster().has_sponsor()) topic.role.leave();
   destroy(now, topic);
 }
