@@ -208,7 +208,9 @@ void add_incident(const Overlay& overlay, const report::Incident& incident, std:
   if (!incident.is_fork) {
     problem.kind = "name_conflict";
     problem.title = "Name declared twice";
-    problem.cause = "Two overlays have met, and the older declaration has won.";
+    problem.cause =
+        "Two overlays have met, and the older declaration has won. If only the other one was unsigned, its "
+        "stored events are deleted.";
   }
   problem.remedy = "Check the history for missing or renumbered events. Then run 'boato health resolve " +
                    incident.topic + "'.";
