@@ -156,9 +156,11 @@ class Replicas(Group):
 
 
 class BoatoReplicas(Replicas):
-    def __init__(self, lab: Any, bin_folder: Path) -> None:
+    """The nodes' topic decides whether events are signed, so the publisher opens it without a contract."""
+
+    def __init__(self, lab: Any, bin_folder: Path, signed: bool) -> None:
         super().__init__(lab, bin_folder, "boato")
-        self.counters = [Path(lab.path(f"{name}.syncs")) for name in "abc"]
+        self.counters = [Path(lab.path(f"{name}.syncs")) for name in ("abc" if signed else "def")]
         nodes: list[Any] = []
         for counter in self.counters:
             counter.write_bytes(bytes(8))
@@ -166,7 +168,7 @@ class BoatoReplicas(Replicas):
             nodes.append(lab.node(counter.stem, join=nodes[:1], disk=True, env=counting, enter=self.space.enter,
                                   program=str(bin_folder / "boato")))
         self.pids += [node.pid for node in nodes]
-        create_on_three_disks(nodes, TOPIC, "--order", "total")
+        create_on_three_disks(nodes, TOPIC, "--order", "total", *([] if signed else ["--unsigned"]))
         self.add_publisher(int(nodes[0].address.rpartition(":")[2]))
 
     def syncs(self) -> list[int]:

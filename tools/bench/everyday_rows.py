@@ -169,15 +169,15 @@ def idle_peer(setup: Setup) -> Iterator[Line]:
 
 
 def stored_event(setup: Setup) -> Iterator[Line]:
-    syncs: list[float] = []
+    syncs: dict[str, list[float]] = {system: [] for system in setup.among("boato", "boato-unsigned")}
 
-    def run_boato(group: BoatoReplicas) -> float:
+    def run_boato(system: str, group: BoatoReplicas) -> float:
         before = group.syncs()
         usage, events = steady_cost(setup, group, 50)
         counts = [now - earlier for now, earlier in zip(group.syncs(), before)]
         if not all(counts):
             raise Failed("a replica has not synced, or libbench-sync-count.so does not see its calls")
-        syncs.append(max(counts) / events)
+        syncs[system].append(max(counts) / events)
         return usage.cpu_us
 
     def run_jetstream(group: JetStreamReplicas, to_leader: bool) -> float:
@@ -185,16 +185,20 @@ def stored_event(setup: Setup) -> Iterator[Line]:
         return steady_cost(setup, group, 50)[0].cpu_us
 
     with Lab() as lab:
-        runs = {"boato": partial(run_boato, BoatoReplicas(lab, setup.bin))}
+        runs = {system: partial(run_boato, system, BoatoReplicas(lab, setup.bin, system == "boato"))
+                for system in syncs}
         if "jetstream" in setup.systems:
             servers = JetStreamReplicas(lab, setup.bin)
             runs |= {role: partial(run_jetstream, servers, role == "leader") for role in ("follower", "leader")}
         time.sleep(SETTLE * setup.scale)
         cpu = setup.alternate(runs)
     title = "Ordered disk event at 50/s"
-    yield Line(f"{title}, syncs at the busiest replica", "", syncs, goal=1)
-    for role in ("follower", "leader"):
-        yield Line(f"{title}, CPU", "µs", cpu["boato"], f"JetStream via {role}", cpu.get(role), 1.3)
+    for system, counts in syncs.items():
+        signed = system == "boato"
+        yield Line(f"{title}, syncs at the busiest replica", "", counts, goal=1 if signed else None, signed=signed)
+        for role in ("follower", "leader"):
+            yield Line(f"{title}, CPU", "µs", cpu[system], f"JetStream via {role}", cpu.get(role),
+                       1.3 if signed else None, signed=signed)
 
 
 def library_runs(setup: Setup, *work: str) -> dict[str, list[dict[str, float]]]:
