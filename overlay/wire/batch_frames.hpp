@@ -2,6 +2,7 @@
 // Recognises the frames whose body is a batch.
 #pragma once
 
+#include "overlay/wire/codec.hpp"
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/selective_messages.hpp"
