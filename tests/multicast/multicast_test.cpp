@@ -151,18 +151,25 @@ TEST(Multicast, AnAnswerEndsBehindItsBudgetAndIsAskedOnAtOnce) {
   EXPECT_GE(lab.at(0).counts[Counter::pulls_answered], 13U);
 }
 
-TEST(Multicast, AMeshRestsWhileItsOnlyCandidateDoesNotAnswer) {
+// The other member has restarted, and has not opened the topic yet.
+TEST(Multicast, AMeshRestsWhileItsOnlyCandidateDeclines) {
   Lab lab{2};
-  lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::mesh; };
   const TopicTag tag = lab.open(0, Use::subscribe);
   lab.open(1, Use::subscribe);
   ASSERT_TRUE(lab.gather(tag));
   lab.pass(seconds{60});
+  lab.drop = [](const Lab::Packet&, wire::Kind kind) {
+    return (kind >= wire::Kind::roster_join && kind <= wire::Kind::roster_gather) ||
+           kind == wire::Kind::topic_push;
+  };
+  lab.at(1).up = false;
+  lab.restart(1, 0);
+  lab.pass(seconds{2});
   const std::uint64_t before = lab.at(0).counts[Counter::topic_deadlines];
 
-  lab.pass(seconds{60});
+  lab.pass(seconds{8});
 
-  EXPECT_LT(lab.at(0).counts[Counter::topic_deadlines] - before, 45U);
+  EXPECT_LT(lab.at(0).counts[Counter::topic_deadlines] - before, 4U);
 }
 
 TEST(Multicast, AnEventThatABusyMemberHoldsDoesNotBecomeAGap) {
