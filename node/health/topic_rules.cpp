@@ -209,8 +209,8 @@ void add_incident(const Overlay& overlay, const report::Incident& incident, std:
     problem.kind = "name_conflict";
     problem.title = "Name declared twice";
     problem.cause =
-        "Two overlays have met, and the older declaration has won. If only the other one was unsigned, its "
-        "stored events are deleted.";
+        "Two overlays have met, and the older declaration has won. If it is signed and the losing one "
+        "was unsigned, the losing topic's stored events have been deleted.";
   }
   problem.remedy = "Check the history for missing or renumbered events. Then run 'boato health resolve " +
                    incident.topic + "'.";

@@ -18,18 +18,25 @@ bool carries_roster_entries(Bytes envelope) {
           kind == wire::Kind::leaf_roster || kind == wire::Kind::vouch);
 }
 
+bool lacks_flag(const LinkInfo* link, std::uint32_t flag) { return link && (link->flags & flag) == 0; }
+
 void remove_pattern_entries(PeerContext& peer, Send& send) {
-  if (!carries_roster_entries(peer.fx.envelope(send))) return;
+  if (!carries_roster_entries(peer.fx.envelope(send)) ||
+      !lacks_flag(peer.links.find(send.link), wire::flag_takes_patterns))
+    return;
   const std::vector<std::byte> kept = without_pattern_entries(send.body.bytes());
   if (kept.size() < send.body.size()) send.body = kept.empty() ? EventRef{} : peer.slabs.copy(kept);
 }
 
-// True: the frame carries an unsigned batch. The drop is counted.
-bool drop_if_unsigned(PeerContext& peer, const Send& send, const PeerId& to) {
+// True: the frame carries an unsigned batch to a peer that cannot take it. The drop is counted.
+bool drop_if_unsigned(PeerContext& peer, const Send& send) {
   if (!wire::is_unsigned(send.body.bytes())) return false;
+  const LinkInfo* link = peer.links.find(send.link);
+  if (!lacks_flag(link, wire::flag_unsigned_topics)) return false;
   const auto topic = wire::topic_of_batch_frame(peer.fx.envelope(send));
-  if (topic) peer.fx.drop(DropReason::unsigned_event, *topic, to, wire::view_of(send.body.bytes()).count);
-  return topic.has_value();
+  if (!topic) return false;
+  peer.fx.drop(DropReason::unsigned_event, *topic, link->peer, wire::view_of(send.body.bytes()).count);
+  return true;
 }
 
 }  // namespace
@@ -37,12 +44,11 @@ bool drop_if_unsigned(PeerContext& peer, const Send& send, const PeerId& to) {
 void withhold_from_older_peers(PeerContext& peer) {
   bool has_withheld = false;
   for (Send& send : peer.fx.pending_sends()) {
-    const LinkInfo* link = send.body.empty() ? nullptr : peer.links.find(send.link);
-    if (!link) continue;
-    if ((link->flags & wire::flag_unsigned_topics) == 0 && drop_if_unsigned(peer, send, link->peer)) {
+    if (send.body.empty()) continue;
+    if (drop_if_unsigned(peer, send)) {
       send.size = 0;
       has_withheld = true;
-    } else if ((link->flags & wire::flag_takes_patterns) == 0) {
+    } else {
       remove_pattern_entries(peer, send);
     }
   }
