@@ -11,6 +11,7 @@
 #include <boato/device.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>
+#include <boato/inspection.hpp>
 #include <boato/key_value.hpp>
 #include <boato/log_admin.hpp>
 #include <boato/machine.hpp>

@@ -21,11 +21,6 @@ struct OutboxTopic {
   std::string obstacle{};     // why the events cannot be delivered; empty if they only wait
 };
 
-struct NamedPeer {
-  PeerId id;
-  std::string name;
-};
-
 struct DeviceState {
   bool is_leaf = false, has_outbox = false, is_offline = false;
   std::optional<NamedPeer> parent{};

@@ -20,6 +20,11 @@ struct GroupOptions {
   bool hide_members = false;
 };
 
+// A member of a group, with the attributes that it has set.
+struct NamedMember : Member {
+  std::string name;  // Empty if the member did not answer in time.
+};
+
 // The topic that carries a group's messages: "boato/group/NAME".
 [[nodiscard]] std::string group_topic(std::string_view name);
 
@@ -34,6 +39,10 @@ class Group {
   Result<Item> receive(Duration within);
   // The members as this peer knows them, sorted. Errors: not_allowed (they are hidden), no_such.
   [[nodiscard]] Result<std::vector<PeerId>> members() const;
+  // The same members with their names and attributes. A new member finds the earlier ones here. The call asks
+  // the overlay for the names that this peer does not know, for at most twice `within`.
+  [[nodiscard]] Result<std::vector<NamedMember>> describe_members(Duration within = std::chrono::seconds{
+                                                                      1}) const;
   // Ends the membership, and discards the messages that were not received. send() still works. Errors:
   // not_allowed (not a member).
   Result<void> leave();

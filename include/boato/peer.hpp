@@ -8,6 +8,7 @@
 #include <boato/completion.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>
+#include <boato/inspection.hpp>
 #include <boato/queue.hpp>
 #include <boato/request.hpp>
 #include <boato/result.hpp>
@@ -64,186 +65,6 @@ struct CloseReport {
   bool left_cleanly = false;
   std::vector<std::string> at_risk{};     // the topics that have no quorum of replicas without this peer
   std::vector<std::string> unfinished{};  // those of them whose hand-over to other nodes ran out of time
-};
-
-// A topic in which this peer is a replica that does not count fully yet, usually after a restart.
-struct Recovering {
-  std::string topic;  // empty: the peer has not yet learned from a neighbour which topics there are
-  std::size_t reachable = 0, replicas = 0;
-  bool progressing = false;  // false: it waits for replicas that are unreachable
-  std::uint64_t behind = 0;  // the events that it still fetches
-};
-
-// What a replica says that it keeps of a topic.
-struct Kept {
-  struct Stream {
-    PeerId publisher;
-    std::uint64_t incarnation = 0, first = 0, last = 0;  // without a hole
-  };
-  std::uint64_t configuration = 0;  // of the topic's replicas: rises when others become some; 0: it is none
-  std::uint64_t events = 0;
-  std::uint64_t behind = 0;     // events that it has heard of and lacks
-  std::vector<Stream> streams;  // at most 64
-};
-
-// Events of one publisher, in a row, that this peer has and does not hand out yet.
-struct WaitingInfo {
-  EventId first;
-  std::uint64_t count = 0;
-  // What for: "seq" (an event of their publisher before them), "cause" (one that they come after), "number"
-  // (they have none yet, or one before theirs is not known), "payload" (of the event whose number is due),
-  // "quorum" (a number, and too few replicas are reachable; or, in a uniform topic, a majority that has
-  // them).
-  std::string why;
-  std::optional<EventId> awaits;  // the event that has to come first, if it is known
-  std::uint64_t number = 0;       // of a total order: the number that is due
-};
-
-struct Topology {
-  struct Link {
-    PeerId peer;
-    bool active = false, mesh = false, finger = false;
-    Duration rtt{0};
-    std::vector<std::string> addresses;
-    bool relayed = false;  // its bytes travel through other peers
-    std::string name{};    // of the peer; only of a direct link in Peer::topology()
-  };
-  // How the peer came by an event that a survey asked for.
-  enum class Way : std::uint8_t {
-    none,     // it takes no part in the topic, or none was named
-    member,   // it takes part; no event was asked for
-    missing,  // it does not hold the event, or not any more
-    own,      // it published it
-    tree,     // it was handed on to it
-    repair,   // it fetched it
-  };
-  // What became of it there, if the peer takes events of the topic.
-  enum class Fate : std::uint8_t {
-    none,       // it takes none, or no event was asked for
-    away,       // it has not come
-    waits,      // it is held back: see `waits`
-    delivered,  // to the subscriptions of the peer
-    others,     // it is here, and not for this peer
-    passed,     // it is not here, and not missing: it was for others, or had its turn long ago
-  };
-  PeerId id;
-  std::string name;
-  std::vector<std::string> addresses;
-  std::uint32_t topics = 0;
-  std::uint32_t passive = 0;
-  std::vector<Link> links;
-  // With SurveyTopic: links have their roles in that topic, and
-  Way way = Way::none;
-  std::optional<PeerId> from;   // who brought it the event first; empty: nobody, or its link has ended
-  std::uint8_t hops = 0;        // links the event had crossed by then; Way::tree only
-  std::vector<EventId> newest;  // of each stream the peer has; Way::member only, at most 64
-  Fate fate = Fate::none;
-  std::optional<WaitingInfo> waits;
-  Kept keeps;  // of the topic; if an event was asked for, `events` is 1 if the peer keeps it
-};
-
-struct ReplicaInfo {
-  PeerId id;
-  std::string name;
-  bool answered = false;  // else nothing more is known: it is away, or slow
-  Kept keeps;
-};
-
-// What a survey asks about one topic.
-struct SurveyTopic {
-  std::string name{};
-  // seq 0: which streams there are, from this publisher on in the order of keys. Else: how each peer came by
-  // it.
-  EventId event{};
-  bool replicas = false;  // those of the topic are asked, and nobody else
-};
-
-// The way of one event: peers with how each came by it.
-struct EventTree {
-  std::string topic;
-  EventId event;
-  std::vector<Topology> peers;
-};
-
-struct Metric {
-  std::string name;  // "boato_events_published_total"
-  std::vector<std::pair<std::string, std::string>> labels;
-  double value = 0;
-};
-
-// What this peer let go of since its start: so many events, frames or requests for one reason. Duplicates are
-// none of it. Reasons (names only grow; of overlay/effects/drop.hpp, which says what each counts): malformed,
-// forged, unknown_kind, no_topic, unwanted, stale, streams_full, window, hops, undeliverable, put_off, late,
-// hold_full, evicted, lost, roster_full, directory_full, views_full, link_lagging, queue_full, too_large,
-// subscription_full, topic_closed, bad_event, store_refused, not_allowed, over_rate, unconfirmed, rules_full,
-// unsigned_event.
-struct Dropped {
-  std::string reason;          // "link_lagging"
-  std::string topic;           // empty: none, or one that this peer has not heard of
-  std::optional<PeerId> peer;  // whose link it is, or who published what had been taken in
-  bool other = false;          // the rest of this reason: 256 rows are kept by name
-  std::uint64_t count = 0;
-};
-
-// What local subscriptions to a topic want. One that another covers adds nothing to the interest of the peer.
-struct LocalInterest {
-  std::string where;  // canonical; "TRUE" = everything
-  std::uint64_t subscriptions = 0;
-  std::string covered_by;  // the predicate of another, if that takes all that this one takes
-};
-
-// A durable subscription, as a replica keeps it.
-struct CursorInfo {
-  std::string name;
-  PeerId owner;              // who had it last
-  std::uint64_t behind = 0;  // events that are kept and it has not taken
-  std::string queue{};       // the bound queue, or the queue of the consumer group, that reads through it
-};
-
-// Of a topic of order total, or a uniform one, as far as this peer knows. Uniform: its voters number events,
-// too, to agree that a majority holds them; applications see no numbers.
-struct OrderInfo {
-  std::uint64_t number = 0;  // the highest that it has heard given
-  std::uint64_t next = 0;    // the one that is due for its subscriptions; 0: it has none
-  std::string waits_for;  // why events are held back: for their "number", or the "payload" of one before them
-  // A voter, one of those who give numbers, knows more:
-  bool voter = false;
-  std::uint64_t generation = 0, epoch = 0, turn = 0;  // 0: none yet
-  std::optional<PeerId> holder;                       // whose turn it is to number
-  std::uint32_t reachable = 0, needed = 0;            // voters
-  // Of the reachable voters, those whose memory counts. One that came back without its own is seated by the
-  // others in moments; until then the topic can lose one voter less.
-  std::uint32_t seated = 0;
-  std::string
-      rotation;  // how this voter gives its turns away: by-load, by-time or sticky (replicas.rotation)
-};
-
-struct TopicInfo {
-  std::string name;
-  Contract contract;
-  bool open = false;  // this peer takes part
-  bool ready = false;
-  std::uint64_t members = 0, receivers = 0, mesh = 0, streams = 0;
-  std::uint64_t received = 0, held = 0, delivered = 0, duplicates = 0, lost = 0;
-  std::uint64_t held_for_causes = 0;  // of those held: they come after events that are not here yet
-  std::vector<WaitingInfo> waiting;   // of those held, the first of each publisher; 32 at most
-  std::uint64_t held_for_quorum = 0;  // of a uniform topic: no majority of its replicas is known to hold them
-  std::vector<PeerId> replicas;       // of a topic of durability disk, order total, or uniform: who keeps it
-  std::uint32_t reachable = 0;        // of them, from here; 0 unless this peer publishes in it or keeps it
-  bool keeps = false;                 // this peer is one of them
-  std::uint64_t kept = 0;             // events it keeps without a hole before them
-  std::vector<CursorInfo> cursors;    // then
-  std::optional<OrderInfo> order;     // of order total or uniform, if this peer takes part
-  std::uint64_t filtered = 0;         // members with a predicate
-  bool selective = false;             // what this peer publishes goes only to those that want it
-  std::string interest;  // of this peer as the others know it; "true" = everything, "false" = nothing
-  std::vector<LocalInterest> local;
-  std::vector<std::string> replica_names;  // in the order of `replicas`; the start of the id if none is known
-  std::vector<std::string> full_replicas;  // the names of those that have no room for this peer's last events
-  // Bytes of events since this peer opened the topic. The received ones include headers, duplicates, history
-  // and sequence numbers. The delivered ones are those that a subscription has taken.
-  std::uint64_t bytes_received = 0, bytes_delivered = 0, bytes_from_other_sites = 0;
-  std::string unrouted;  // why this peer gets all events although its subscriptions have filters
 };
 
 class Peer {
@@ -377,11 +198,11 @@ class Peer {
   [[nodiscard]] Result<std::vector<ReplicaInfo>> replicas(std::string_view topic,
                                                           Duration within = std::chrono::seconds{1}) const;
   // Follows the newest event of one publisher that at least half of those who know the stream have. Takes up
-  // to twice `within`. `publisher`: how its id begins; empty if the topic has only one. Errors: no_such (no
+  // to 4 times `within`. `publisher`: how its id begins; empty if the topic has only one. Errors: no_such (no
   // such topic, nobody has published), bad_name (no id begins so, or several publishers' ids do).
   Result<EventTree> event_tree(std::string_view topic, std::string_view publisher, Duration within) const;
-  // What became of one event: each peer that takes part in the topic says how it came by it, and whether it
-  // has handed it out, or why not. Errors: no_such (no such topic).
+  // Describes how one event has reached each member of the topic, and gives a verdict for every subscriber.
+  // Takes up to three times `within`. Errors: no_such (no such topic).
   Result<EventTree> trace(std::string_view topic, const EventId& event, Duration within) const;
   [[nodiscard]] std::vector<Metric> metrics() const;  // O(metrics): once per second is cheap
   [[nodiscard]] std::vector<Dropped> drops() const;   // most first; empty: nothing was dropped
