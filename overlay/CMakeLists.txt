@@ -36,6 +36,7 @@ target_sources(boato PRIVATE
   link/identity.cpp
   link/knock_filter.cpp
   link/link.cpp
+  link/link_load.cpp
   link/noise.cpp
   link/openssl.cpp
   link/send_queue.cpp

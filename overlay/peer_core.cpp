@@ -59,6 +59,7 @@ void PeerCore::secure_relayed_links(const LinkSetup& setup, const Key32& entropy
 
 bool PeerCore::relayed_links_flushed() const { return parts().relays.flushed(); }
 std::vector<PeerId> PeerCore::relays_of(LinkId link) const { return parts().relays.relays_of(link); }
+const Link* PeerCore::relayed_link(LinkId link) const { return parts().relays.relayed_link(link); }
 RelayLoad PeerCore::relay_load() const { return parts().relays.load(); }
 
 void PeerCore::remember(Time now, std::span<const std::vector<std::byte>> declarations,

@@ -55,6 +55,7 @@ class EventCache;
 class FilterSummary;
 class IdentityWatch;
 class Introductions;
+class Link;
 class LocalReplicas;
 class Membership;
 class NodeRegister;
@@ -366,6 +367,8 @@ class PeerCore {
   [[nodiscard]] const LinkTable& links() const;
   // The relays of a link, nearest first. Empty if the link is direct.
   [[nodiscard]] std::vector<PeerId> relays_of(LinkId link) const;
+  // Null if the link is direct, and thus belongs to the host.
+  [[nodiscard]] const Link* relayed_link(LinkId link) const;
   [[nodiscard]] RelayLoad relay_load() const;
   // The cache keeps the events of a topic while this says that a local subscription lags.
   void set_lag_test(std::function<bool(TopicTag)> lags);

@@ -56,6 +56,7 @@ Link::Link(const LinkSetup& setup, Role role, const Key32& ephemeral_entropy, Ti
       tx_{*setup.crypto, setup.limits.rekey_every},
       rx_{*setup.crypto, setup.limits.rekey_every} {
   BOATO_CHECK(crypto_ && slabs_ && setup.limits.rekey_every > 0);
+  load_.set_time(now);
   BOATO_CHECK(std::max(limits_.control_frame_bytes_max, limits_.data_frame_bytes_max) <= frame_bytes_limit);
 }
 
@@ -233,6 +234,8 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
       break;
   }
   if (flow != Flow::control) meter_.on_sent(topic);
+  load_.set_time(now);
+  load_.on_frame(topic, size);
   queue.push(share, envelope, std::move(body), stamp);
   return result;
 }
@@ -308,6 +311,7 @@ std::size_t Link::fill(std::span<std::byte> out) {
   }
   counters_.rekeys_out = tx_.rekeys();
   counters_.wire_bytes_out += used;
+  if (used > 0) load_.on_sent(used);
   return used;
 }
 
@@ -351,6 +355,7 @@ Time Link::partial_since() const {
 }
 
 bool Link::measure(Time now, std::size_t unconfirmed) {
+  load_.set_time(now);
   for (std::size_t stream = 0; stream < in_.size(); ++stream)
     if (const Bytes part = in_[stream].buffer.partial_frame(); !part.empty())
       meter_.on_received(now, static_cast<Flow>(stream % flows), part);

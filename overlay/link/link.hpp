@@ -19,6 +19,7 @@
 #include "overlay/link/frame_buffer.hpp"
 #include "overlay/link/handshake.hpp"
 #include "overlay/link/link_config.hpp"
+#include "overlay/link/link_load.hpp"
 #include "overlay/link/list_room.hpp"
 #include "overlay/link/record_cipher.hpp"
 #include "overlay/link/transfer_meter.hpp"
@@ -105,6 +106,7 @@ class Link {
   // get meter().transfer().
   [[nodiscard]] bool measure(Time now, std::size_t unconfirmed);
   [[nodiscard]] const TransferMeter& meter() const { return meter_; }
+  [[nodiscard]] const LinkLoad& load() const { return load_; }
   // Gives memory back that an idle link does not need.
   void trim();
 
@@ -150,6 +152,7 @@ class Link {
   std::array<FairQueue, flows> out_;
   std::array<ListRoom, flows> list_room_;
   TransferMeter meter_;
+  LinkLoad load_;
   FlowTurns turns_;
   LinkCounters counters_;
 };
@@ -160,6 +163,8 @@ CloseReason Link::receive(Bytes wire, Time now, Sink&& sink) {
   if (wire.empty()) return CloseReason::none;
   last_received_ = now;
   counters_.wire_bytes_in += wire.size();
+  load_.set_time(now);
+  load_.on_received(wire.size());
   if (handshake_ && !handshake_->done()) {
     if (const CloseReason failed = handshake_->receive(wire, now); failed != CloseReason::none)
       return end(failed);
@@ -194,6 +199,7 @@ CloseReason Link::receive(Bytes wire, Time now, Sink&& sink) {
           ++counters_.frames_in[index(flow)];
           counters_.flow_bytes_in[index(flow)] += frame.size() + SendQueue::length_bytes;
           meter_.on_received(now, flow, frame);
+          load_.on_frame(topic_of_frame(flow, frame), frame.size());
           if (flow == Flow::control)
             sink.on_frame(flow, frame, EventRef{});
           else

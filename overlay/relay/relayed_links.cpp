@@ -271,6 +271,11 @@ bool RelayedLinks::flushed() const {
   return std::ranges::none_of(ends_, [](const auto& at) { return at.second.link->wants_to_send(); });
 }
 
+const Link* RelayedLinks::link_of(LinkId id) const {
+  const auto end = ends_.find(id);
+  return end == ends_.end() || end->second.moved ? nullptr : end->second.link.get();
+}
+
 std::vector<PeerId> RelayedLinks::relays_of(LinkId id) const {
   const auto at = ends_.find(id);
   return at == ends_.end() || at->second.released ? std::vector<PeerId>{} : at->second.relays;

@@ -53,6 +53,7 @@ class RelayedLinks {
   [[nodiscard]] bool empty() const { return ends_.empty(); }
   [[nodiscard]] bool flushed() const;
   [[nodiscard]] std::vector<PeerId> relays_of(LinkId id) const;
+  [[nodiscard]] const Link* link_of(LinkId id) const;
 
  private:
   struct End {

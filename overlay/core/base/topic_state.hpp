@@ -21,6 +21,7 @@
 #include "overlay/core/per_topic/retirement_schedule.hpp"
 #include "overlay/core/per_topic/sponsorship.hpp"
 #include "overlay/core/per_topic/stability.hpp"
+#include "overlay/core/per_topic/topic_rates.hpp"
 #include "overlay/core/per_topic/topic_readers.hpp"
 #include "overlay/core/per_topic/topic_role.hpp"
 #include "overlay/core/per_topic/use_counts.hpp"
@@ -153,6 +154,7 @@ class TopicState {
   DeliveryProgress progress;
   RetirementSchedule retirement;
   ReceivedBytes received;
+  TopicRates rates;
   Stability stability;
   SponsorRequest sponsor;
   Owned<SponsoredLeaves> leaves;  // null unless this peer is a parent in the topic

@@ -135,6 +135,7 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   for (auto& reader : topic.readers.numbered()) reader->on_payload(now);
   if (!topic.uses.delivers()) return;
   topic.progress.count(arrived.fresh.events());
+  topic.rates.arrived_events.add(now, arrived.fresh.events());
   const std::size_t delivered = peer_.fx.deliveries().size();
   if (topic.ordering) topic.ordering->poll.on_event(now);
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},

@@ -240,6 +240,7 @@ std::optional<TopicView> Inspector::topic(TopicTag tag) const {
   view.interest = rosters_.own_entry(*topic).interest;
   view.unrouted = rosters_.obstacle_to_routing(*topic);
   view.published = topic->own_stream.last().raw();
+  view.rates = topic->rates;
   view.bytes_received = topic->received.all;
   view.bytes_from_other_sites = topic->received.from_other_sites;
   describe_held_events(*topic, view);

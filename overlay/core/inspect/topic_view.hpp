@@ -2,6 +2,7 @@
 // What a peer tells its own host of a topic that is open there, for status and tools.
 #pragma once
 
+#include "overlay/core/per_topic/topic_rates.hpp"
 #include "overlay/core/replicas/replica_state.hpp"
 #include "overlay/effects/past.hpp"
 #include "overlay/order/waiting.hpp"
@@ -52,6 +53,7 @@ struct TopicView {
   std::string interest;                // of ours, as the other members know it
   std::string unrouted;                // why we get every event, whatever our filter is
   std::uint64_t bytes_received = 0, bytes_from_other_sites = 0;
+  TopicRates rates;
   std::uint64_t published = 0;    // by this process
   std::uint64_t kept_behind = 0;  // events that this replica has heard of, from its first hole on
   ReplicaState replica;

@@ -73,6 +73,7 @@ class RelayDriver {
   }
   [[nodiscard]] bool flushed() const { return relayed_.flushed() && circuits_.flushed(); }
   [[nodiscard]] std::vector<PeerId> relays_of(LinkId link) const { return relayed_.relays_of(link); }
+  [[nodiscard]] const Link* relayed_link(LinkId link) const { return relayed_.link_of(link); }
   [[nodiscard]] RelayLoad load() const { return circuits_.load(); }
   void check_invariants() const { circuits_.check_invariants(); }
 

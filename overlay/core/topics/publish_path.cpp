@@ -131,6 +131,9 @@ bool PublishPath::send(Time now, TopicState& topic, const EventRef& bytes, bool 
     return false;
   }
   topic.own_stream.continue_after(view.last());
+  topic.rates.published_events.add(now, SeqRange{view.first, view.last()}.count());
+  topic.rates.published_batches.add(now, 1);
+  topic.rates.published_bytes.add(now, wire::events_of(bytes.bytes()).size());
 
   if (view.last() > topic.own_stream.held_back()) topic.delivery.published(now, own, view.last());
   if (topic.replication) topic.replication->settling.published(now, view.first, view.last(), bytes);
