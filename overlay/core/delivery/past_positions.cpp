@@ -4,6 +4,7 @@
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/multicast/base/common.hpp"
+#include "overlay/past/reading.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>

@@ -4,6 +4,7 @@
 #include "overlay/core/base/address_evidence.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/membership/amendments.hpp"
+#include "overlay/past/reading.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 
 #include <algorithm>
