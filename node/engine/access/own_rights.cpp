@@ -13,6 +13,11 @@ void OwnRights::set(State state) {
   restricted_ = state_.denied || state_.needs_grant;
 }
 
+std::vector<OwnRights::RefusedRead> OwnRights::refused_reads() const {
+  const std::lock_guard lock{mutex_};
+  return refused_reads_;
+}
+
 Result<void> OwnRights::check_state(Right right, std::string_view name) const {
   constexpr std::array<std::string_view, 3> verbs{"publish to", "subscribe to", "administer"};
   const std::lock_guard lock{mutex_};
@@ -30,6 +35,12 @@ Result<void> OwnRights::check_state(Right right, std::string_view name) const {
     cause = "its grant does not cover that";
   else
     return {};
+  if (right == Right::subscribe) {
+    constexpr std::size_t refused_reads_max = 32;
+    std::erase_if(refused_reads_, [&](const RefusedRead& earlier) { return earlier.pattern == name; });
+    if (refused_reads_.size() == refused_reads_max) refused_reads_.erase(refused_reads_.begin());
+    refused_reads_.push_back({std::string{name}, cause});
+  }
   return Error{Errc::not_allowed, "the peer " + to_text(state_.self) + " may not " +
                                       std::string{verbs.at(static_cast<std::size_t>(right))} + ' ' +
                                       std::string{name} + ": " + cause + " (see 'boato access ls')"};

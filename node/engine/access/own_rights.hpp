@@ -11,7 +11,9 @@
 #include <atomic>
 #include <mutex>
 #include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 namespace boato {
 
@@ -31,13 +33,20 @@ class OwnRights {
     return restricted_.load(std::memory_order_relaxed) ? check_state(right, name) : Result<void>{};
   }
 
+  // The last patterns that this peer was not allowed to read. A trace names them as a cause.
+  struct RefusedRead {
+    std::string pattern, cause;
+  };
+  [[nodiscard]] std::vector<RefusedRead> refused_reads() const;
+
  private:
   [[nodiscard]] Result<void> check_state(Right right, std::string_view name) const;
 
   const ClockPort& clock_;
   std::atomic<bool> restricted_{false};
   mutable std::mutex mutex_;
-  State state_;  // guarded by mutex_
+  State state_;                                     // guarded by mutex_
+  mutable std::vector<RefusedRead> refused_reads_;  // the same
 };
 
 }  // namespace boato

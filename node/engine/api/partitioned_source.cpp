@@ -126,6 +126,7 @@ ApiCall<void> PartitionedSource::subscribe_part(PeerCommon& common, std::size_t 
   {
     const std::lock_guard lock{mutex_};
     parts_[index].source = source;
+    if (is_unread_) source->set_unread_test(is_unread_);
     if (paused_) source->pause();
   }
   if (cancelled_) source->cancel();
@@ -237,6 +238,13 @@ ApiCall<void> PartitionedSource::seek(Start to, Duration within, std::thread::id
     if (!moved) co_return moved;
   }
   co_return {};
+}
+
+void PartitionedSource::set_unread_test(const UnreadTest& test) {
+  const std::lock_guard lock{mutex_};
+  is_unread_ = test;
+  for (const Part& part : parts_)
+    if (part.source) part.source->set_unread_test(test);
 }
 
 void PartitionedSource::pause() {

@@ -26,6 +26,7 @@ class PartitionedSource final : public ItemSource,
   Result<std::vector<Item>> take_items(std::size_t items_max) override;
   ApiCall<void> commit_ahead() override;
   [[nodiscard]] std::shared_ptr<ReadyFlag> flag() const override { return flag_; }
+  void set_unread_test(const UnreadTest& test) override;
   Result<void> commit(const std::optional<EventId>& upto) override;
   ApiCall<void> store_commit(Duration within) override;
   [[nodiscard]] std::shared_ptr<ItemSource> partition(std::string_view topic) const override;
@@ -62,9 +63,10 @@ class PartitionedSource final : public ItemSource,
   // item.
   std::atomic<bool> starting_{true};
   mutable std::mutex mutex_;
-  std::vector<Part> parts_;       // guarded by mutex_, as all below; only the loop thread adds one
-  std::size_t turn_ = 0;          // the part that was polled last
-  bool holds_back_ = false;       // That part waits for a commit, and keeps its turn.
+  std::vector<Part> parts_;  // guarded by mutex_, as all below; only the loop thread adds one
+  std::size_t turn_ = 0;     // the part that was polled last
+  bool holds_back_ = false;  // That part waits for a commit, and keeps its turn.
+  UnreadTest is_unread_;
   std::optional<Error> failure_;  // a later partition could not be subscribed
 };
 

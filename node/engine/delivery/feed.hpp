@@ -55,6 +55,8 @@ class Feed {
     return filter_ ? &filter_->predicate() : nullptr;
   }
 
+  [[nodiscard]] bool reads_history() const { return reader != ReaderId{} && !past_over_; }
+
   // The order that was asked for; none: that of the topic.
   [[nodiscard]] std::optional<Order> order() const {
     if (foresight_) return Order::fifo;  // beside that of the topic
@@ -114,12 +116,13 @@ class Feed {
   std::unique_ptr<CompactedHistory>
       compacted;  // if the reader's topic is compacted, its output goes here first
 
-  bool touched = false;       // something was put in this turn: wake it
-  bool received = false;      // events have arrived, perhaps before `ready`
-  bool opened = false;        // an exact name: the core has it open
-  bool opened_blind = false;  // The peer was out of touch then, and may have created a name that exists.
-  TopicTag topic{};           // then: the one that carries its events,
-  TopicTag named{};           // and the one it asked for
+  std::uint64_t called_us = 0;  // When the application asked for the subscription, by the wall clock.
+  bool touched = false;         // something was put in this turn: wake it
+  bool received = false;        // events have arrived, perhaps before `ready`
+  bool opened = false;          // an exact name: the core has it open
+  bool opened_blind = false;    // The peer was out of touch then, and may have created a name that exists.
+  TopicTag topic{};             // then: the one that carries its events,
+  TopicTag named{};             // and the one it asked for
   TopicTag shadowed{};  // an implicit topic of that name under a prefix topic, which it receives as well
   [[nodiscard]] bool wants(SharedBatch& batch, std::uint32_t index) { return takes(batch, index); }
 

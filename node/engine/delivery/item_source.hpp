@@ -7,6 +7,7 @@
 
 #include "node/engine/base/api_call.hpp"
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -16,6 +17,7 @@
 namespace boato {
 
 class ReadyFlag;
+struct CarriedEvent;
 struct PeerCommon;
 
 class ItemSource {
@@ -37,6 +39,10 @@ class ItemSource {
   [[nodiscard]] virtual std::shared_ptr<ReadyFlag> flag() const { return nullptr; }
   // Replaces the flag, which may be that of another source.
   virtual void set_flag(const std::shared_ptr<ReadyFlag>& /*flag*/) {}
+
+  // The taker passes events on to a client. The test says whether that client has not read one of them yet.
+  using UnreadTest = std::function<bool(const CarriedEvent&)>;
+  virtual void set_unread_test(const UnreadTest& /*test*/) {}
 
   // Marks the events that were handed out as taken: all of them, or one stream up to an event.
   virtual Result<void> commit(const std::optional<EventId>& /*upto*/) {

@@ -32,6 +32,10 @@ TakenBook::Run run_of(const SharedBatch& batch, std::uint32_t index, std::uint32
           batch.generation};
 }
 
+CarriedEvent carried(const SharedBatch& batch, std::uint32_t index) {
+  return CarriedEvent::of(*batch.topic, {batch.publisher, batch.incarnation, batch.first + index});
+}
+
 }  // namespace
 
 SubscriptionState::SubscriptionState(std::string pattern, SubscribeOptions options, Handler handler,
@@ -59,6 +63,44 @@ SubscriptionState::~SubscriptionState() {
     if (entry.batch) BatchHome::drop(entry.batch);
   }
   if (current_.batch) BatchHome::drop(current_.batch);
+}
+
+void SubscriptionState::set_unread_test(const UnreadTest& test) {
+  const std::lock_guard lock{mutex_};
+  is_unread_ = test;
+}
+
+EventFinding SubscriptionState::locate(const CarriedEvent& event) const {
+  const std::lock_guard lock{mutex_};
+  EventFinding finding = handed_.find(event);
+  if (finding.place == EventPlace::in_gap) return finding;
+  std::uint64_t ahead = 0;
+  if (running_.is_held()) {
+    const std::uint64_t from = handling_from_.load(std::memory_order_relaxed);
+    ahead = handling_.seq - from;
+    if (event.is_among({handling_.stream, from}, ahead))
+      return {event.seq == from ? EventPlace::in_handler : EventPlace::queued, {}, event.seq - from};
+  }
+  const auto is_covered_by = [&](const Gap* gap) {
+    auto found = gap ? HandedEvents::find_in(*gap, event) : std::nullopt;
+    if (found) finding.gap = std::move(found->gap);
+    return found && found->place == EventPlace::in_gap;
+  };
+  for (const Gap& gap : gaps_)
+    if (is_covered_by(&gap)) return {EventPlace::in_gap, finding.gap};
+  for (std::size_t i = 0; i <= queue_.size(); ++i) {
+    const Entry& entry = i == 0 ? current_ : queue_[i - 1];
+    if (is_covered_by(std::get_if<Gap>(entry.item.get()))) return {EventPlace::in_gap, finding.gap};
+    if (!entry.batch) continue;
+    if (const CarriedEvent first = carried(*entry.batch, entry.index); event.is_among(first, entry.count))
+      return {EventPlace::queued, {}, ahead + event.seq - first.seq};
+    ahead += entry.count;
+  }
+  for (const Item& item : unsaved_)
+    if (const auto* held = std::get_if<Event>(&item);
+        held && event.is_among(carried(*EventAccess::batch(*held), EventAccess::index(*held)), 1))
+      return {EventPlace::queued};
+  return is_unread_ && is_unread_(event) ? EventFinding{EventPlace::unread} : finding;
 }
 
 void SubscriptionState::set_owner(Owner owner) { owner_ = std::move(owner); }
@@ -299,6 +341,7 @@ void SubscriptionState::restart(Start from) {
   cannot_commit_ = false;
   update_share();
   taken_ = {};
+  handed_.clear();
   told_drained_ = lagging_ = false;
   outdated_ = running_.is_held();
   show();
@@ -338,7 +381,9 @@ bool SubscriptionState::take(Entry& entry) {
   if (cancelled_ || paused_) return false;
   if (current_.count > 0) {
     entry = std::exchange(current_, Entry{});
-  } else if (!gaps_.empty()) {
+    return true;
+  }
+  if (!gaps_.empty()) {
     entry = {nullptr, 0, 1, 0, std::make_unique<Item>(std::move(gaps_.front())), false};
     gaps_.erase(gaps_.begin());
   } else if (!queue_.empty()) {
@@ -346,7 +391,23 @@ bool SubscriptionState::take(Entry& entry) {
   } else {
     return false;
   }
+  if (entry.batch) handed_.add_events(carried(*entry.batch, entry.index), entry.count);
+  if (const auto* gap = std::get_if<Gap>(entry.item.get())) handed_.add_gap(*gap);
   return true;
+}
+
+Gap SubscriptionState::note_instead(Gap gap, const Entry& entry) {
+  const SharedBatch& batch = *entry.batch;
+  const EventId first{batch.publisher, batch.incarnation, batch.first + entry.index};
+  handed_.add_gap({gap.topic, first, first.seq, first.seq + (gap.last - gap.first), gap.reason});
+  return gap;
+}
+
+void SubscriptionState::hand_out_instead(Gap gap, const Entry& entry) {
+  std::unique_lock lock{mutex_};
+  const Item item{note_instead(std::move(gap), entry)};
+  lock.unlock();
+  handler_(item);
 }
 
 Gap SubscriptionState::refused(const SharedBatch& batch, std::uint32_t index) {
@@ -366,16 +427,17 @@ void SubscriptionState::hand_out(Entry& entry) {
   while (entry.count > 0 && !cancelled_.load(std::memory_order_relaxed) &&
          !paused_.load(std::memory_order_relaxed) && !outdated_.load(std::memory_order_relaxed)) {
     if (const std::uint32_t over = entry.batch->over(entry.index, entry.count); over > 0) [[unlikely]] {
-      handler_(gap_of(*entry.batch, entry.index, over, Gap::Reason::expired));
+      hand_out_instead(gap_of(*entry.batch, entry.index, over, Gap::Reason::expired), entry);
       entry.index += over;
       entry.count -= over;
       continue;
     }
     if (entry.batch->look_through(entry.index)) [[likely]] {
       EventAccess::move_to(event, entry.index);
+      handling_from_.store(entry.batch->first + entry.index, std::memory_order_relaxed);
       handler_(item);
     } else {
-      handler_(refused(*entry.batch, entry.index));
+      hand_out_instead(refused(*entry.batch, entry.index), entry);
     }
     if (BOATO_MUTANT(mutant::pause_repeats_event) && paused_) break;
     ++entry.index;
@@ -399,6 +461,8 @@ bool SubscriptionState::run() {
       return false;
     }
     running_.take();
+    handling_ = entry.batch ? carried(*entry.batch, entry.index + entry.count) : CarriedEvent{};
+    handling_from_.store(handling_.seq - (entry.batch ? entry.count : 0), std::memory_order_relaxed);
     if (durable() && entry.batch && !outdated_) taken_.open(run_of(*entry.batch, entry.index, entry.count));
     lock.unlock();
     const std::uint32_t from = entry.index;
@@ -452,13 +516,14 @@ void SubscriptionState::collect(std::vector<Item>& items, std::size_t items_max)
     }
     for (; entry.count > 0 && items.size() < items_max; ++entry.index, --entry.count) {
       if (const std::uint32_t over = entry.batch->over(entry.index, entry.count); over > 0) {
-        items.emplace_back(gap_of(*entry.batch, entry.index, over, Gap::Reason::expired));
+        items.emplace_back(
+            note_instead(gap_of(*entry.batch, entry.index, over, Gap::Reason::expired), entry));
         entry.index += over - 1;
         entry.count -= over - 1;
         continue;
       }
       if (!entry.batch->look_through(entry.index)) {
-        items.emplace_back(refused(*entry.batch, entry.index));
+        items.emplace_back(note_instead(refused(*entry.batch, entry.index), entry));
         continue;
       }
       BatchHome::add(*entry.batch);

@@ -13,6 +13,7 @@
 #include "node/engine/base/drop_table.hpp"
 #include "node/engine/base/ports.hpp"
 #include "node/engine/base/thread_claim.hpp"
+#include "node/engine/delivery/handed_events.hpp"
 #include "node/engine/delivery/item_source.hpp"
 #include "node/engine/delivery/shared_batch.hpp"
 #include "node/engine/delivery/taken_book.hpp"
@@ -101,6 +102,9 @@ class SubscriptionState final : public ItemSource {
   ApiCall<void> commit_ahead() override;
   [[nodiscard]] std::shared_ptr<ReadyFlag> flag() const override;
   void set_flag(const std::shared_ptr<ReadyFlag>& flag) override;
+  void set_unread_test(const UnreadTest& test) override;
+  // Where the event is, as far as this subscription knows. It takes time in proportion to the queue.
+  [[nodiscard]] EventFinding locate(const CarriedEvent& event) const;
   Result<void> commit(const std::optional<EventId>& upto) override;
   ApiCall<void> store_commit(Duration within) override { return owner_.save(within, false); }
   ApiCall<void> forget(Duration within) { return owner_.save(within, true); }
@@ -143,6 +147,9 @@ class SubscriptionState final : public ItemSource {
   void show();  // raises or lowers the flag
   [[nodiscard]] bool has_items() const { return !gaps_.empty() || current_.count > 0 || !queue_.empty(); }
   void hand_out(Entry& entry);
+  // Both record a gap that replaces events of the entry in hand. The second needs the lock.
+  void hand_out_instead(Gap gap, const Entry& entry);
+  [[nodiscard]] Gap note_instead(Gap gap, const Entry& entry);
   static Gap refused(const SharedBatch& batch, std::uint32_t index);
 
   const std::string pattern_;
@@ -160,6 +167,11 @@ class SubscriptionState final : public ItemSource {
   ReadShare share_;           // `owner_` keeps its budget alive.
   bool is_budgeted_ = false;  // The last event came from a log, or could be read from one again.
   TakenBook taken_;
+  HandedEvents handed_;
+  UnreadTest is_unread_;
+  // The handler works on the events of this stream from `handling_from_` to below `handling_.seq`.
+  CarriedEvent handling_;
+  std::atomic<std::uint64_t> handling_from_{0};
   std::vector<Item> unsaved_;  // Commit::before: taken out of the queue, and not saved yet
   // Commit::before: the commit of `unsaved_`, or with a handler that of `current_`.
   enum class Ahead : std::uint8_t { none, pending, stored } ahead_ = Ahead::none;

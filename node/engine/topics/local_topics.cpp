@@ -46,6 +46,7 @@ Result<void> LocalTopics::subscribe(Time now, const std::shared_ptr<Subscription
                                                    : open_error(subscribed.error(), pattern);
   Feed& feed =
       subscriptions_.add_feed(std::make_unique<Feed>(subscription, wildcard, drops_, std::move(filter)));
+  feed.called_us = core_.self().wall_us(std::min(now, called_at));
   if (subscription->options().from.kind() == Start::Kind::now) starts_.watch(feed, std::min(now, called_at));
   if (!wildcard) opener_.open_for_feed(now, feed);
   return {};
