@@ -47,6 +47,7 @@ set(engine_sources
   engine/delivery/event_filter.cpp
   engine/delivery/feed.cpp
   engine/delivery/foresight.cpp
+  engine/delivery/handed_events.cpp
   engine/delivery/log.cpp
   engine/delivery/log_replay.cpp
   engine/delivery/newest.cpp
@@ -126,6 +127,7 @@ set(host_sources
   host/api/system_topics.cpp
   host/api/topic.cpp
   host/api/transfer.cpp
+  host/api/unread_events.cpp
   host/backup/back_up.cpp
   host/backup/backup_file.cpp
   host/backup/binding_cut.cpp
@@ -155,12 +157,16 @@ set(host_sources
   host/config/settings.cpp
   host/connectivity.cpp
   host/host.cpp
+  host/inspect/change_journal.cpp
+  host/inspect/change_watch.cpp
   host/inspect/descriptor_watch.cpp
   host/inspect/device_watch.cpp
-  host/inspect/event_tree.cpp
+  host/inspect/dial_tests.cpp
+  host/inspect/event_tracer.cpp
   host/inspect/healing_watch.cpp
   host/inspect/health_metrics.cpp
   host/inspect/host_inspector.cpp
+  host/inspect/load_reporter.cpp
   host/inspect/network_monitor.cpp
   host/inspect/node_log.cpp
   host/inspect/node_report.cpp
@@ -191,7 +197,20 @@ set(host_sources
   host/storage/device_store.cpp
   host/storage/nodes_file.cpp
   host/storage/store_refill.cpp
+  host/storage/timeline_file.cpp
   host/storage/topic_file.cpp
+  host/topology/event_content.cpp
+  host/topology/event_tree.cpp
+  host/topology/map_assembly.cpp
+  host/topology/mapping.cpp
+  host/topology/reach_graph.cpp
+  host/topology/roll_call.cpp
+  host/topology/timeline.cpp
+  host/topology/timeline_merge.cpp
+  host/topology/trace.cpp
+  host/topology/trace_assembly.cpp
+  host/topology/verdict.cpp
+  host/topology/weak_points.cpp
   loop/loop.cpp
 )
 if(BOATO_STORE)
@@ -243,6 +262,9 @@ set(control_sources
   format/contract_json.cpp
   format/item_json.cpp
   format/queue_json.cpp
+  format/topology_json.cpp
+  health/link_rules.cpp
+  health/link_view.cpp
   health/monitor.cpp
   health/node_rules.cpp
   health/overlay.cpp
@@ -257,6 +279,7 @@ set(control_sources
   server/admin/node_requests.cpp
   server/admin/node_status.cpp
   server/admin/partitions.cpp
+  server/admin/topology_requests.cpp
   server/admin/transfer_requests.cpp
   server/base/domain_contract.cpp
   server/base/passed_files.cpp
@@ -296,17 +319,17 @@ set(program_sources
   cli/invitation.cpp
   cli/invitation_list.cpp
   cli/job_pool.cpp
-  cli/messaging.cpp
-  cli/messaging_options.cpp
   cli/key_value_options.cpp
   cli/late_addresses.cpp
+  cli/messaging.cpp
+  cli/messaging_options.cpp
   cli/network_check.cpp
   cli/overlay_text.cpp
   cli/payload_source.cpp
   cli/queue_parser.cpp
   cli/status_summary.cpp
   cli/store_rescue.cpp
-  cli/table.cpp
+  cli/timeline_text.cpp
   cli/transfer_file.cpp
   commands/access_command.cpp
   commands/completion_command.cpp
@@ -333,6 +356,7 @@ set(program_sources
   commands/sub_command.cpp
   commands/top_command.cpp
   commands/topic_command.cpp
+  commands/topo_command.cpp
   commands/trace_command.cpp
   commands/transfer_command.cpp
   config/config.cpp
@@ -359,6 +383,7 @@ set(program_sources
   server/socket/control_server.cpp
   util/log.cpp
   util/signals.cpp
+  util/table.cpp
 )
 
 add_library(boato_engine OBJECT ${engine_sources})

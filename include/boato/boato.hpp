@@ -25,6 +25,7 @@
 #include <boato/storage.hpp>
 #include <boato/subscription.hpp>
 #include <boato/topic.hpp>
+#include <boato/topology.hpp>
 #include <boato/transfer.hpp>
 #include <boato/types.hpp>
 #include <boato/version.hpp>

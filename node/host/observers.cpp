@@ -7,9 +7,18 @@
 #include "overlay/base/text.hpp"
 #include "overlay/membership/directory.hpp"
 
+#include <filesystem>
 #include <functional>
 
 namespace boato {
+namespace {
+
+std::string timeline_path(const HostParts& parts, const Self& self) {
+  if (parts.nodes_path.empty() || self.is_leaf()) return {};
+  return std::filesystem::path{parts.nodes_path}.replace_filename("timeline");
+}
+
+}  // namespace
 
 Observers::Observers(Time now, PeerCore& core, HostLog& log, const Observed& observed)
     : core_{core},
@@ -20,11 +29,42 @@ Observers::Observers(Time now, PeerCore& core, HostLog& log, const Observed& obs
                  observed.drops, counts_, observed.own.addresses()),
       reporter_(core, device_, observed.connectivity.network(), observed.services.queues(),
                 observed.persistence.store(), observed.persistence.healing(), counts_),
-      reports_{core, std::bind_front(&NodeReporter::answer, &reporter_)} {
+      journal_{observed.connectivity.network().loop(), log, timeline_path(observed.parts, core.self())},
+      reports_{core, names_, std::bind_front(&Observers::answer, this)} {
+  if ((core.self().flags & wire::flag_guest) == 0)
+    changes_.emplace(now,
+                     ChangeWatch::Parts{core, observed.connectivity.network(), loads_, names_,
+                                        observed.persistence.store(), journal_},
+                     observed.parts.restarted);
   const Settings& settings = observed.parts.settings;
   reporter_.set_founds_alone(core.self().role == NodeRole::storage && settings.join.empty() &&
                              settings.core.fleet.expect < 2);
   reporter_.set_limit_source([this] { return tight_limits(); });
+}
+
+const NameCache& Observers::names() {
+  if (std::exchange(named_links_, core_.links().revision()) != named_links_)
+    for (const LinkInfo& link : core_.links().all())
+      names_.add(link.peer, observed_.connectivity.network().name_at(link.id));
+  return names_;
+}
+
+report::Node Observers::answer(Time now, const PeerId& asker, const report::Question& question) {
+  std::ignore = names();
+  report::Node node = reporter_.answer(now, asker, question);
+  if (const auto& trace = question.trace)
+    node.trace = tracer_.answer(
+        now, *trace,
+        !trace->hides_content && core_.access().allows(now, asker, Right::subscribe, trace->topic));
+  if (question.links) node.links = loads_.links(now);
+  if (question.topic_loads) node.topic_loads = loads_.topics(now);
+  node.dials = dials_.answer(now, question.dials);
+  if (question.changes) node.changes = journal_.answer(node.wall_us, core_.self().id, *question.changes);
+  return node;
+}
+
+void Observers::on_survey(Time now, const std::vector<NotedProblem>& problems) {
+  if (changes_) changes_->on_survey(now, problems);
 }
 
 std::vector<Metric> Observers::metrics(Time now) {
@@ -50,6 +90,7 @@ void Observers::on_notice(Time now, const TopicNotice& notice) {
   state_log_.on_notice(now, notice);
   node_log_.on_notice(now, notice);
   reporter_.on_notice(now, notice);
+  if (changes_) changes_->on_notice(now, notice);
   // Nodes of release 0.4.0 compare only incarnations, so the next start gets a higher one.
   const std::string& folder = observed_.parts.options.data_dir;
   if (notice.kind != TopicNotice::Kind::outranked || folder.empty()) return;
@@ -85,7 +126,7 @@ void Observers::on_drop(Time now, const Drop& drop) {
 
 void Observers::step(Time now) {
   reports_.step(now);
-  inspector_.collect_responses(now);
+  inspector_.collect_responses(now, names_);
   device_.update(now);
 }
 
@@ -96,6 +137,8 @@ void Observers::tick(Time now, bool is_closing) {
   state_log_.tick(now);
   node_log_.tick(now);
   reporter_.tick(now);
+  std::ignore = names();
+  if (changes_) changes_->tick(now);
   common_.timings.stored.trim(now);
   common_.timings.ordered.trim(now);
 }

@@ -6,8 +6,11 @@
 #include "node/engine/base/engine_observer.hpp"
 #include "node/engine/local_services.hpp"
 #include "node/host/connectivity.hpp"
+#include "node/host/inspect/change_watch.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"
 #include "node/host/inspect/device_watch.hpp"
+#include "node/host/inspect/dial_tests.hpp"
+#include "node/host/inspect/event_tracer.hpp"
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/node_log.hpp"
 #include "node/host/inspect/node_reporter.hpp"
@@ -34,6 +37,10 @@ class Observers final : public EngineObserver {
   [[nodiscard]] DeviceWatch& device() { return device_; }
   [[nodiscard]] NodeReporter& reporter() { return reporter_; }
   [[nodiscard]] ReportExchange& reports() { return reports_; }
+  [[nodiscard]] EventTracer& tracer() { return tracer_; }
+  [[nodiscard]] const NameCache& names();
+  // The timeline records when they begin and end.
+  void on_survey(Time now, const std::vector<NotedProblem>& problems);
   [[nodiscard]] std::vector<Metric> metrics(Time now);
 
   void on_notice(Time now, const TopicNotice& notice) override;
@@ -48,6 +55,7 @@ class Observers final : public EngineObserver {
 
  private:
   [[nodiscard]] TightLimits tight_limits() const;
+  [[nodiscard]] report::Node answer(Time now, const PeerId& asker, const report::Question& question);
 
   PeerCore& core_;
   HostLog& log_;
@@ -60,6 +68,13 @@ class Observers final : public EngineObserver {
   HostInspector inspector_;
   DeviceWatch device_{core_, observed_.connectivity.network(), log_};
   NodeReporter reporter_;
+  NameCache names_{core_.nodes()};
+  std::uint64_t named_links_ = 0;  // the revision of the links whose names are in the cache
+  EventTracer tracer_{common_, core_, observed_.services.topics().subscriptions(), names_};
+  LoadReporter loads_{core_, observed_.connectivity.network()};
+  DialTests dials_{core_, observed_.connectivity.network()};
+  ChangeJournal journal_;
+  std::optional<ChangeWatch> changes_;  // A guest or a leaf keeps no timeline.
   ReportExchange reports_;
 };
 

@@ -65,7 +65,7 @@ FOLDERS = {
     "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "ended", "delivery", "topics", "outbox",
                      "consensus", "directory", "leaves", "fleet", "links", "inspect", "dispatch", "."],
     "node/engine": ["base", "delivery", "publish", "access", "topics", "queues", "requests", "keys", ".", "api"],
-    "node/host": ["base", "config", "net", "storage", "inspect", ".", "api", "backup"],
+    "node/host": ["base", "config", "net", "storage", "inspect", ".", "api", "topology", "backup"],
     "node": ["format", "config", "health", "server/base", "server/hub", "server/messaging", "server/admin", "server/socket",
              "server/process", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "process", "queues", "names", "identity", "programs", "campaign", "mutation", "."],

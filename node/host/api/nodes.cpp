@@ -5,6 +5,7 @@
 #include "node/host/api/catalog_wait.hpp"
 #include "node/host/api/identities.hpp"
 #include "node/host/api/peer_impl.hpp"
+#include "node/host/api/quorum_check.hpp"
 #include "node/util/printable.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
@@ -151,7 +152,7 @@ ApiCall<NodeInfo> forget_node_call(PeerCommon& peer, std::string name) {
   co_return info;
 }
 
-ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string name, Duration within) {
+ApiCall<QuorumCheck> check_node_call(PeerCommon& peer, std::string name, Duration within) {
   Engine& engine = *peer.engine;
   const Time deadline = deadline_after(peer, within);
   co_await await_register(peer, deadline);
@@ -176,7 +177,7 @@ ApiCall<std::vector<TopicAtRisk>> check_node_call(PeerCommon& peer, std::string 
       topic.missing.push_back(engine.core().nodes().name_of(replica));
   }
   std::ranges::sort(topics, {}, &TopicAtRisk::topic);
-  co_return topics;
+  co_return QuorumCheck{*id, std::move(topics)};
 }
 
 }  // namespace
@@ -209,7 +210,7 @@ Result<NodeInfo> forget_node(Peer& peer, std::string_view node) {
   return await_call(common, forget_node_call(common, std::string{node}));
 }
 
-Result<std::vector<TopicAtRisk>> check_node(const Peer& peer, std::string_view node, Duration within) {
+Result<QuorumCheck> check_quorums(const Peer& peer, std::string_view node, Duration within) {
   if (const auto known = await_catalog(peer); !known) return known.error();
   PeerCommon& common = *PeerAccess::impl(peer).common;
   return await_call(common, check_node_call(common, std::string{node}, within));

@@ -28,6 +28,11 @@ Reports collect_reports(const Peer& peer, std::map<PeerId, report::Question> que
   return reports;
 }
 
+void note_problems(const Peer& peer, const std::vector<NotedProblem>& problems) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  impl.common->inbox.call([&] { impl.host->observers().on_survey(impl.host->now(), problems); });
+}
+
 void probe_silent_nodes(const Peer& peer, std::span<const PeerId> nodes) {
   const PeerImpl& impl = PeerAccess::impl(peer);
   impl.common->inbox.call([&] {

@@ -64,15 +64,24 @@ void HostInspector::start_survey(Time now, Duration within, std::size_t peers_ma
                                                     question, std::move(done)));
   surveys_.back()->start(now, core_, addresses_);
   // A view lists only some of a busy peer's links.
-  if (!record)
+  if (!topic.replicas)
     for (const auto& [id, node] : core_.nodes().all())
       if (node.up()) surveys_.back()->add(id, node.addresses);
 }
 
-void HostInspector::collect_responses(Time now) {
-  for (const PeerView& view : core_.take_views())
+void HostInspector::start_survey(Time now, Duration within, std::span<const PeerId> members, TopicTag topic,
+                                 Survey::Done done) {
+  surveys_.push_back(std::make_unique<Survey>(now + bounded(within), members, ++last_survey_token_,
+                                              ViewQuestion{topic, {}, {}}, std::move(done)));
+  surveys_.back()->start(now, core_, addresses_);
+}
+
+void HostInspector::collect_responses(Time now, NameCache& names) {
+  for (const PeerView& view : core_.take_views()) {
+    names.add(view.peer, view.name);
     for (const auto& survey : surveys_)
       if (survey->on_view(now, core_, view)) break;
+  }
 }
 
 void HostInspector::on_tick(Time now) {

@@ -7,6 +7,7 @@
 
 #include "node/engine/base/drop_table.hpp"
 #include "node/engine/topics/subscription_table.hpp"
+#include "node/host/inspect/name_cache.hpp"
 #include "node/host/inspect/survey.hpp"
 #include "node/host/net/network.hpp"
 
@@ -45,8 +46,11 @@ class HostInspector {
   // The result is empty if `topic` names an unknown topic.
   void start_survey(Time now, Duration within, std::size_t peers_max, const SurveyTopic& topic,
                     Survey::Done done);
+  // Asks these members of the topic, and nobody else.
+  void start_survey(Time now, Duration within, std::span<const PeerId> members, TopicTag topic,
+                    Survey::Done done);
   // Passes the responses that the core has received to their surveys.
-  void collect_responses(Time now);
+  void collect_responses(Time now, NameCache& names);
   // Repeats unanswered requests and completes the surveys that are finished or overdue.
   void on_tick(Time now);
   [[nodiscard]] bool has_surveys() const { return !surveys_.empty(); }

@@ -39,6 +39,8 @@ void write_value(Writer& out, const T& value) {
   } else if constexpr (std::ranges::range<T>) {
     out.pack_array(static_cast<std::uint32_t>(value.size()));
     for (const auto& element : value) write_value(out, element);
+  } else if constexpr (std::is_enum_v<T>) {
+    out.pack(static_cast<std::uint64_t>(value));
   } else {
     out.pack(value);
   }
@@ -66,6 +68,9 @@ bool read_value(wire::Cursor& in, T& value) {
     while (count > 0 && in.ok() && read_value(in, value.emplace_back())) --count;
   } else if constexpr (std::same_as<T, bool>) {
     in.boolean(value);
+  } else if constexpr (sizeof(T) == 1) {  // an enumeration or a small number
+    std::uint64_t number = 0;
+    if (in.uint(number) && in.require(number <= UINT8_MAX)) value = static_cast<T>(number);
   } else {
     in.uint(value);
   }
@@ -90,6 +95,8 @@ bool decode_value(std::string_view bytes, T& value) {
 
 std::string encode(const Question& question) { return encode_value(question); }
 std::string encode(const Node& node) { return encode_value(node); }
+std::string encode(const Change& change) { return encode_value(change); }
+bool decode(std::string_view bytes, Change& change) { return decode_value(bytes, change); }
 bool decode(std::string_view bytes, Question& question) { return decode_value(bytes, question); }
 bool decode(std::string_view bytes, Node& node) { return decode_value(bytes, node); }
 

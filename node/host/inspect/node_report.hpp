@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// What a peer reports of itself for the health model and the console.
+// What a peer reports of itself for the health model, the topology tools and the console.
 //
 // On the wire, each structure is a MessagePack array of its `fields`. A reader ignores further elements and
 // leaves missing ones at their defaults, so new fields must be appended.
@@ -7,6 +7,9 @@
 
 #include <boato/types.hpp>
 
+#include "node/host/inspect/change_report.hpp"
+#include "node/host/inspect/load_report.hpp"
+#include "node/host/inspect/trace_report.hpp"
 #include "overlay/wire/fields.hpp"
 
 #include <cstdint>
@@ -22,6 +25,12 @@ using wire::Fields;
 // The history has one sample for each slot. Slots count from the epoch of the reporter's clock.
 inline constexpr std::uint64_t slot_us = 10'000'000, slots_kept = 360;
 
+// A parent passes Question::trace and Question::topic_loads on to its leaves.
+struct LeafQuestion {
+  std::uint64_t within_us = 0;  // It waits so long for them. 0: they are not asked.
+  static constexpr auto fields = Fields<&LeafQuestion::within_us>{};
+};
+
 struct Question {
   bool summary = false;                      // topics, queues, gateways and incidents
   std::uint64_t history_after = UINT64_MAX;  // the samples of later slots
@@ -29,8 +38,15 @@ struct Question {
   bool clients = false;                      // of the gateways
   std::string resolve{};                     // the peer forgets the incidents of this topic
   bool leaves = false;                       // which the summary includes
-  static constexpr auto fields = Fields<&Question::summary, &Question::history_after, &Question::members_of,
-                                        &Question::clients, &Question::resolve, &Question::leaves>{};
+  LeafQuestion to_leaves{};
+  std::optional<TraceQuestion> trace{};
+  bool links = false, topic_loads = false;
+  DialQuestion dials{};
+  std::optional<ChangeQuestion> changes{};
+  static constexpr auto fields =
+      Fields<&Question::summary, &Question::history_after, &Question::members_of, &Question::clients,
+             &Question::resolve, &Question::leaves, &Question::to_leaves, &Question::trace, &Question::links,
+             &Question::topic_loads, &Question::dials, &Question::changes>{};
 };
 
 struct Cursor {
@@ -133,6 +149,13 @@ struct Leaf {
   static constexpr auto fields = Fields<&Leaf::id, &Leaf::name>{};
 };
 
+struct LeafReport {
+  PeerId id;
+  std::string name;
+  std::string report;  // an encoded Node; empty if the leaf did not answer
+  static constexpr auto fields = Fields<&LeafReport::id, &LeafReport::name, &LeafReport::report>{};
+};
+
 struct OutboxTopic {
   std::string topic;
   std::uint64_t events = 0, bytes = 0, age_us = 0;
@@ -181,11 +204,18 @@ struct Node {
   std::vector<OutboxTopic> outbox{};
   std::vector<LogGroup> log_groups{};
   std::vector<Limit> limits{};
+  std::optional<Trace> trace{};
+  std::optional<Links> links{};
+  std::vector<TopicLoad> topic_loads{};
+  Dials dials{};
+  std::optional<Changes> changes{};
+  std::vector<LeafReport> of_leaves{};
   static constexpr auto fields =
       Fields<&Node::incarnation, &Node::wall_us, &Node::monotonic_us, &Node::guest, &Node::published,
              &Node::sent_bytes, &Node::store, &Node::topics, &Node::queues, &Node::gateways, &Node::incidents,
              &Node::cloned, &Node::history, &Node::members, &Node::refusal, &Node::founds_alone,
-             &Node::is_leaf, &Node::leaves, &Node::outbox, &Node::log_groups, &Node::limits>{};
+             &Node::is_leaf, &Node::leaves, &Node::outbox, &Node::log_groups, &Node::limits, &Node::trace,
+             &Node::links, &Node::topic_loads, &Node::dials, &Node::changes, &Node::of_leaves>{};
 };
 
 [[nodiscard]] std::string encode(const Question& question);

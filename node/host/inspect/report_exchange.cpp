@@ -7,7 +7,9 @@ namespace boato {
 namespace {
 
 constexpr std::size_t report_part_bytes = std::size_t{32} << 10, report_bytes_max = std::size_t{16} << 20;
-constexpr std::size_t question_bytes_max = 4096;
+constexpr std::size_t question_bytes_max = std::size_t{64} << 10;
+constexpr std::size_t delayed_reports_max = 16, leaf_report_bytes_max = std::size_t{64} << 10;
+constexpr std::uint64_t leaves_within_us_max = 30'000'000;
 
 }  // namespace
 
@@ -41,9 +43,51 @@ bool ReportExchange::on_direct(Time now, const DirectMessage& message) {
   if (!wire::decode(message.body.bytes(), query, &body) || body.size() > question_bytes_max ||
       !report::decode(text(body), question))
     return false;
-  if (const auto from = outbox_.sender_of(message))
-    send_report(*from, query.query, report::encode(answerer_(now, from->id, question)));
+  if (const auto from = outbox_.sender_of(message)) answer(now, *from, query.query, question);
   return true;
+}
+
+void ReportExchange::answer(Time now, const LinkedPeer& asker, std::uint64_t query,
+                            const report::Question& question) {
+  report::Node node = answerer_(now, asker.id, question);
+  std::map<PeerId, report::Question> questions;
+  if (question.to_leaves.within_us > 0) {
+    report::Question passed{.trace = question.trace, .topic_loads = question.topic_loads};
+    if (passed.trace) {
+      // The leaf can only check the rights of its parent.
+      passed.trace->hides_content |=
+          !core_.access().allows(now, asker.id, Right::subscribe, passed.trace->topic);
+      passed.trace->members = false;
+    }
+    for (const LinkId id : core_.leaves())
+      if (const LinkInfo* link = core_.links().find(id)) {
+        node.of_leaves.push_back({link->peer, names_.find(link->peer), {}});
+        questions.emplace(link->peer, passed);
+      }
+  }
+  if (questions.empty() || delayed_.size() >= delayed_reports_max)
+    return send_report(asker, query, report::encode(node));
+  const Duration within{std::min(question.to_leaves.within_us, leaves_within_us_max)};
+  delayed_.push_back({asker, query, std::move(node), ask(questions), now + within});
+}
+
+void ReportExchange::step(Time now) {
+  std::erase_if(delayed_, [&](Delayed& each) {
+    if (!each.round->awaited.empty() && now < each.until) return false;
+    for (report::LeafReport& leaf : each.node.of_leaves)
+      if (auto reported = each.round->complete.extract(leaf.id);
+          reported && reported.mapped().size() <= leaf_report_bytes_max)
+        leaf.report = std::move(reported.mapped());
+    send_report(each.asker, each.query, report::encode(each.node));
+    return true;
+  });
+  outbox_.flush(now);
+}
+
+Time ReportExchange::next_deadline() const {
+  Time deadline = outbox_.next_deadline();
+  for (const Delayed& each : delayed_) deadline = std::min(deadline, each.until);
+  return deadline;
 }
 
 void ReportExchange::send_report(const LinkedPeer& to, std::uint64_t query, std::string_view encoded) {

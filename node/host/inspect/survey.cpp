@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/inspect/survey.hpp"
 
+#include "node/util/awaited_words.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/wire/view_messages.hpp"
 
@@ -22,6 +23,14 @@ WaitingInfo to_info(const WaitingView& view) {
   if (view.awaited > Seq{} && view.of != StreamKey{})
     info.awaits = EventId{view.of.publisher, view.of.incarnation.raw(), view.awaited.raw()};
   return info;
+}
+
+std::string to_words(const WaitingInfo& waiting) {
+  const auto& id = waiting.awaits;
+  const std::string event =
+      id ? to_text(id->publisher) + ':' + std::to_string(id->incarnation) + ':' + std::to_string(id->seq)
+         : "";
+  return awaited_words(waiting.why, event, waiting.number);
 }
 
 Topology to_topology(const PeerView& view, const std::vector<Address>& addresses) {
@@ -102,6 +111,7 @@ bool Survey::on_view(Time now, PeerCore& core, const PeerView& view) {
   const auto at = peers_.find(view.peer);
   if (at == peers_.end() || at->second.state == State::answered) return true;
   if (at->second.state == State::asked) --asked_;
+  if (at->second.state == State::overdue) --overdue_;
   at->second.state = State::answered;
   std::vector<Address> addresses{at->second.addresses.begin(), at->second.addresses.end()};
   found_.push_back(to_topology(view, addresses));
@@ -112,17 +122,23 @@ bool Survey::on_view(Time now, PeerCore& core, const PeerView& view) {
 
 bool Survey::on_tick(Time now, PeerCore& core) {
   for (auto& [id, entry] : peers_) {
-    if (entry.state != State::asked) continue;
+    // Unreachable peers must not keep the others from being asked.
+    if (entry.state == State::asked && entry.again <= now) {
+      entry.state = State::overdue;
+      --asked_;
+      ++overdue_;
+    }
+    if (entry.state != State::overdue) continue;
     if (now - entry.asked >= answer_within) {
       entry.state = State::silent;
-      --asked_;
+      --overdue_;
     } else if (entry.again <= now) {
       entry.again = now + ask_again;
       core.ask_view(now, id, entry.addresses, token_, question_);
     }
   }
   ask_more(now, core);
-  if (asked_ > 0 && now < until_) return false;
+  if (asked_ + overdue_ > 0 && now < until_) return false;
   finish();
   return true;
 }

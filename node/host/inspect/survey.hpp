@@ -15,6 +15,8 @@
 namespace boato {
 
 [[nodiscard]] WaitingInfo to_info(const WaitingView& view);
+// What the events wait for.
+[[nodiscard]] std::string to_words(const WaitingInfo& waiting);
 [[nodiscard]] Topology to_topology(const PeerView& view, const std::vector<Address>& addresses);
 
 class Survey {
@@ -36,10 +38,10 @@ class Survey {
   void finish();
 
  private:
-  static constexpr std::size_t asked_max = 16;  // at a time
+  static constexpr std::size_t asked_max = 16;  // at a time, without those that are overdue
   static constexpr Duration answer_within = std::chrono::seconds{2};
   static constexpr Duration ask_again = std::chrono::milliseconds{400};  // a link may end with the question
-  enum class State : std::uint8_t { known, asked, answered, silent };
+  enum class State : std::uint8_t { known, asked, overdue, answered, silent };
   struct Entry {
     State state = State::known;
     wire::AddressList addresses;
@@ -54,7 +56,7 @@ class Survey {
   const ViewQuestion question_;
   Done done_;
   std::map<PeerId, Entry> peers_;
-  std::size_t asked_ = 0;
+  std::size_t asked_ = 0, overdue_ = 0;
   std::vector<Topology> found_;
 };
 

@@ -69,7 +69,7 @@ struct Connection {
   bool dirty = false;                // has something to send
   bool refused = false;              // a frame was not queued since the last flush
   bool shut = false;                 // our side is closed, we wait for the other's
-  bool is_leaf = false;
+  bool is_leaf = false, is_guest = false;
   bool is_calm = false;  // Nothing has happened or waited since its last tick.
   bool is_fast = false;  // It has sent megabytes between its last two ticks.
   std::uint64_t sealed_at_tick = 0;

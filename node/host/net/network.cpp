@@ -64,6 +64,17 @@ std::string Network::name_at(LinkId id) const {
   return at != connections_.end() && (*at)->id == id ? (*at)->name : std::string{};
 }
 
+// A relayed link keeps its id when it moves to a connection.
+const Link* Network::link_to(const LinkInfo& direct) const {
+  const auto at =
+      began_relayed(direct.id)
+          ? std::ranges::find_if(
+                connections_,
+                [&](const auto& c) { return c->peer == direct.peer && c->stage == Connection::Stage::up; })
+          : std::ranges::lower_bound(connections_, direct.id, {}, [](const auto& c) { return c->id; });
+  return at != connections_.end() && (*at)->peer == direct.peer ? (*at)->link.get() : nullptr;
+}
+
 Connection& Network::add(int fd, const Address& remote) {
   auto c = std::make_unique<Connection>();
   c->id = LinkId{++last_id_};
@@ -227,13 +238,24 @@ void Network::close(Time now, LinkId link, CloseReason why) {
   if (Connection* c = find(link); c && c->stage != Connection::Stage::gone) end(now, *c, why);
 }
 
-void Network::end(Time now, Connection& c, CloseReason why) {
-  if (c.stage != Connection::Stage::up) return gone(now, c, why);
+void Network::note_down(Time now, Connection& c, CloseReason why) {
+  constexpr std::size_t failed_links_max = 256;
   --links_up_;
   leaf_links_ -= c.is_leaf ? 1 : 0;
   count(c);
   parts_.log->line(now, c.id, "link.down", {.peer = &c.peer, .reason = to_string(why)});
   downs_.push_back({c.id, why});
+  const bool is_fault = why == CloseReason::dead || why == CloseReason::protocol ||
+                        why == CloseReason::slow || why == CloseReason::timeout || why == CloseReason::cut;
+  const LinkInfo* link = is_fault ? parts_.core->links().find(c.peer) : nullptr;
+  const bool was_replaced = link && link->id != c.id && !began_relayed(link->id);
+  if (is_fault && !was_replaced && !c.is_guest && failed_links_.size() < failed_links_max)
+    failed_links_.emplace_back(c.peer, why);
+}
+
+void Network::end(Time now, Connection& c, CloseReason why) {
+  if (c.stage != Connection::Stage::up) return gone(now, c, why);
+  note_down(now, c, why);
   c.stage = Connection::Stage::ending;
   c.give_up = now + parts_.settings->flush_within;
   c.link->close(why);
@@ -248,13 +270,7 @@ void Network::gone(Time now, Connection& c, CloseReason why, const std::string& 
   if (c.stage == Connection::Stage::gone) return;
   const bool was_up = c.stage == Connection::Stage::up;
   const bool greeting = c.stage == Connection::Stage::greeting;
-  if (was_up) {
-    --links_up_;
-    leaf_links_ -= c.is_leaf ? 1 : 0;
-    count(c);
-    downs_.push_back({c.id, why});
-    parts_.log->line(now, c.id, "link.down", {.peer = &c.peer, .reason = to_string(why)});
-  }
+  if (was_up) note_down(now, c, why);
   const bool refused = greeting && why == CloseReason::handshake_failed;
   const bool tested = why == CloseReason::cut && now < checked_until_;
   if (greeting && c.dial == 0 && c.greeted && !tested) {
@@ -301,6 +317,7 @@ void Network::on_up(Time now, Connection& c, const PeerHello& hello) {
   c.up_at = now;
   c.key_print = renewal_.key_print(hello.previous_key);
   ++links_up_;
+  c.is_guest = (up.flags & wire::flag_guest) != 0;
   c.is_leaf = (up.flags & wire::flag_leaf) != 0;
   leaf_links_ += c.is_leaf ? 1 : 0;
   if (c.dial != 0) {

@@ -73,6 +73,9 @@ class Network {
   void close(Time now, LinkId link, CloseReason why);
   void dial(Time now, const DialWish& wish);
 
+  // Connects to the peer for a test. A success is an ordinary link, and the core is not told of a failure.
+  void test_dial(Time now, const PeerId& peer, const wire::AddressList& addresses);
+
   // --- turns
   // Links that have ended since the last call are told to the core. True if there were any.
   bool report(Time now);
@@ -91,9 +94,16 @@ class Network {
   [[nodiscard]] bool empty() const { return connections_.empty(); }
 
   // --- looking
+  [[nodiscard]] uv_loop_t& loop() const { return *parts_.loop; }
   [[nodiscard]] std::size_t links() const { return links_up_; }
   [[nodiscard]] std::string name_of(const PeerId& peer) const;
   [[nodiscard]] std::string name_at(LinkId id) const;  // empty without a connection
+  [[nodiscard]] const Link* link_to(const LinkInfo& direct) const;
+  [[nodiscard]] bool is_dialling(const PeerId& peer) const;
+  // The links to other than guests that have ended through a fault since the last call.
+  [[nodiscard]] std::vector<std::pair<PeerId, CloseReason>> take_failed_links() {
+    return std::exchange(failed_links_, {});
+  }
   [[nodiscard]] NetworkCounts counts();
   [[nodiscard]] std::size_t queued_bytes(Flow flow) const;
   [[nodiscard]] const std::map<Address, DialFailure>& dial_failures() const { return dial_failures_; }
@@ -109,9 +119,10 @@ class Network {
     std::size_t vacant = 0;   // addresses that refused, or at which another peer answered
     std::uint64_t check = 0;  // if not 0, the dial only tests an address for this check
     bool renews = false;      // the core has not asked for it, and is not told of a failure
+    bool is_test = false;
     bool tried_both_keys = false;
     // Its failure says something about the address.
-    [[nodiscard]] bool is_remembered() const { return check == 0 && wish.punch_port == 0; }
+    [[nodiscard]] bool is_remembered() const { return check == 0 && wish.punch_port == 0 && !is_test; }
   };
   struct Check {
     AddressChecks::Request request;
@@ -137,6 +148,7 @@ class Network {
   void mark(Connection& c);
   void end(Time now, Connection& c, CloseReason why);  // its last bytes go out first
   void gone(Time now, Connection& c, CloseReason why, const std::string& cause = {});
+  void note_down(Time now, Connection& c, CloseReason why);
   void settle_stranger(Time now, Connection& c, bool failed);
   void count(Connection& c);
   void flush_one(Time now, Connection& c);
@@ -160,6 +172,7 @@ class Network {
     CloseReason why{};
   };
   std::vector<Down> downs_;
+  std::vector<std::pair<PeerId, CloseReason>> failed_links_;
   std::map<std::uint64_t, Dial> dials_;
   std::map<std::uint64_t, Check> checks_;
   std::vector<DialWish> failed_dials_;

@@ -59,6 +59,19 @@ void Network::dial(Time now, const DialWish& wish) {
   try_next(now, dial);
 }
 
+void Network::test_dial(Time now, const PeerId& peer, const wire::AddressList& addresses) {
+  const wire::AddressList remote = without_loopback(addresses);
+  const wire::AddressList& tried = remote.empty() ? addresses : remote;
+  Dial dial{{peer, {}}, {tried.begin(), tried.end()}};
+  dial.renews = dial.is_test = true;
+  dials_.emplace(++last_dial_, std::move(dial));
+  try_next(now, last_dial_);
+}
+
+bool Network::is_dialling(const PeerId& peer) const {
+  return std::ranges::any_of(dials_, [&](const auto& dial) { return dial.second.wish.peer == peer; });
+}
+
 // The next address of a wish, or its failure.
 void Network::try_next(Time now, std::uint64_t dial) {
   const auto at = dials_.find(dial);

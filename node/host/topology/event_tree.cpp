@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// The way of one event through the overlay, of two surveys: the first finds the publisher's stream and how
-// far peers have it, the second asks each peer by whom the event came.
+// The way of one event through the overlay, for which a survey finds the publisher's stream and how
+// far peers have it.
 #include <boato/peer.hpp>
 
 #include "overlay/base/text.hpp"
@@ -40,7 +40,7 @@ Result<EventTree> Peer::event_tree(std::string_view topic, std::string_view publ
                                    Duration within) const {
   const std::string name{topic}, begin{publisher};
   if (!begins_id(begin)) return Error{Errc::bad_name, "'" + begin + "' is not a peer id or a prefix of one"};
-  SurveyTopic about{name, {lowest(begin), 0, 0}};
+  const SurveyTopic about{name, {lowest(begin), 0, 0}};
   const std::vector<Topology> views = survey(within, tree_peers_max, about);
   if (views.empty())
     return Error{Errc::no_such, "there is no topic " + name + "; run 'boato topic ls' to list the topics"};
@@ -57,17 +57,7 @@ Result<EventTree> Peer::event_tree(std::string_view topic, std::string_view publ
   if (!event)
     return Error{Errc::no_such, (begin.empty() ? "no peer" : "no peer whose id starts with " + begin) +
                                     " has published in " + name};
-  about.event = {event->stream.publisher, event->stream.incarnation.raw(), event->newest.raw()};
-  return EventTree{name, about.event, survey(within, tree_peers_max, about)};
-}
-
-Result<EventTree> Peer::trace(std::string_view topic, const EventId& event, Duration within) const {
-  const std::string name{topic};
-  std::vector<Topology> views = survey(within, tree_peers_max, {name, event});
-  if (views.empty())
-    return Error{Errc::no_such, "there is no topic " + name + "; run 'boato topic ls' to list the topics"};
-  std::erase_if(views, [](const Topology& view) { return view.way == Topology::Way::none; });
-  return EventTree{name, event, std::move(views)};
+  return trace(name, {event->stream.publisher, event->stream.incarnation.raw(), event->newest.raw()}, within);
 }
 
 }  // namespace boato

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/cli/table.hpp"
+#include "node/util/table.hpp"
 
 #include "node/util/printable.hpp"
 #include "node/util/unicode.hpp"

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "node/host/inspect/load_reporter.hpp"
+
+#include "overlay/interest/summary_reference.hpp"
+#include "overlay/membership/directory.hpp"
+#include "overlay/roster/roster.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+namespace boato {
+namespace {
+
+constexpr std::size_t link_topics_max = 3, delayed_subscribers_max = 2048;
+
+std::uint64_t whole(double rate) { return static_cast<std::uint64_t>(std::llround(rate)); }
+
+}  // namespace
+
+const Link* LoadReporter::link_of(const LinkInfo& link) const {
+  return link.relays > 0 ? core_.relayed_link(link.id) : network_.link_to(link);
+}
+
+// Publishers wait for a full link, so its backlog stays small. The time that the backlog needs is what
+// counts.
+bool LoadReporter::is_saturated(Time now, const LinkInfo& link) const {
+  constexpr std::size_t backlog_least = 16 << 10;
+  constexpr double drain_seconds_least = 0.25;
+  if (!link.transfer.is_delayed && link.backlog < backlog_least) return false;
+  const Link* end = link_of(link);
+  if (!end || now - end->last_received() > 2 * RateMeter::window) return false;
+  const double rate = end->load().sent_per_second(now);
+  if (link.relays > 0) return link.transfer.is_delayed && end->queued_bytes() > 0;
+  // A frozen peer sends nothing, and takes nothing.
+  const bool moves = now - end->last_received() < std::chrono::seconds{1};
+  return link.transfer.is_delayed ||
+         (moves &&
+          (link.lagging || link.awaited || static_cast<double>(link.backlog) >= drain_seconds_least * rate));
+}
+
+report::LinkLoad LoadReporter::describe(Time now, const LinkInfo& link) const {
+  report::LinkLoad load{.peer = link.peer,
+                        .rtt_us = static_cast<std::uint64_t>(link.rtt.count()),
+                        .backlog = link.backlog,
+                        .is_saturated = is_saturated(now, link),
+                        .relays = core_.relays_of(link.id)};
+  const Link* end = link_of(link);
+  if (!end) return load;
+  load.sent_per_s = whole(end->load().sent_per_second(now));
+  load.received_per_s = whole(end->load().received_per_second(now));
+  load.backlog = std::max<std::uint64_t>(load.backlog, end->queued_bytes());
+  for (const auto& [tag, rate] : end->load().busiest_topics(now)) {
+    const TopicRecord* record = core_.directory().find(tag);
+    if (!record) continue;
+    if (load.topics.size() < link_topics_max) load.topics.push_back({record->name, whole(rate)});
+    if (load.is_saturated) add_delayed(link, tag, load);
+  }
+  return load;
+}
+
+// One copy of an event crosses to another site, so it is late for all subscribers there.
+void LoadReporter::add_delayed(const LinkInfo& link, TopicTag topic, report::LinkLoad& load) const {
+  const Roster* roster = core_.roster(topic);
+  if (!roster) return;
+  for (const RingMember& entry : roster->all()) {
+    const MemberRecord& member = *entry.record;
+    if (!member.subscribes() || member.id == core_.self().id) continue;
+    const bool is_behind = member.id == link.peer || (link.other_site && member.site == link.site);
+    std::vector<PeerId>& list = is_behind ? load.delayed : load.leaves;
+    if ((is_behind || roster->is_leaf(member)) && list.size() < delayed_subscribers_max)
+      list.push_back(member.id);
+  }
+}
+
+report::Links LoadReporter::links(Time now) const {
+  const Self& self = core_.self();
+  report::Links links{wire::site_name(self.attributes), (self.flags & wire::flag_relay) != 0};
+  for (const LinkInfo& link : core_.links().all()) links.all.push_back(describe(now, link));
+  return links;
+}
+
+std::vector<report::TopicLoad> LoadReporter::topics(Time now) const {
+  std::vector<report::TopicLoad> loads;
+  const auto scaled = [&](const RateMeter& meter) {
+    return whole(meter.per_second(now) * report::rate_scale);
+  };
+  for (TopicView& view : core_.topics()) {
+    const bool has_filter = view.subscribed && view.interest != interest_everything;
+    report::TopicLoad load{std::move(view.name),
+                           scaled(view.rates.published_events),
+                           scaled(view.rates.published_batches),
+                           whole(view.rates.published_bytes.per_second(now)),
+                           view.subscribed,
+                           has_filter ? interest_in_words(view.interest) : "",
+                           scaled(view.rates.arrived_events)};
+    if (load.subscribes || load.events > 0) loads.push_back(std::move(load));
+  }
+  return loads;
+}
+
+}  // namespace boato

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+// Describes the load of this peer's links and topics. Loop thread only.
+#pragma once
+
+#include "node/host/inspect/load_report.hpp"
+#include "node/host/net/network.hpp"
+
+namespace boato {
+
+class LoadReporter {
+ public:
+  LoadReporter(const PeerCore& core, const Network& network) : core_{core}, network_{network} {}
+
+  [[nodiscard]] report::Links links(Time now) const;
+  [[nodiscard]] report::LinkLoad describe(Time now, const LinkInfo& link) const;
+  // The topics that this peer subscribes to, or has published in lately.
+  [[nodiscard]] std::vector<report::TopicLoad> topics(Time now) const;
+  // Bytes move, but more slowly than this peer has them to send. A link that has stalled is not saturated.
+  [[nodiscard]] bool is_saturated(Time now, const LinkInfo& link) const;
+
+ private:
+  [[nodiscard]] const Link* link_of(const LinkInfo& link) const;
+  void add_delayed(const LinkInfo& link, TopicTag topic, report::LinkLoad& load) const;
+
+  const PeerCore& core_;
+  const Network& network_;
+};
+
+}  // namespace boato

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+// The names of peers that this peer has met. The register lists only nodes, and a program or a leaf that is
+// gone cannot be asked. Loop thread only.
+#pragma once
+
+#include "overlay/fleet/node_register.hpp"
+
+#include <map>
+#include <string>
+#include <utility>
+
+namespace boato {
+
+class NameCache {
+ public:
+  explicit NameCache(const NodeRegister& nodes) : nodes_{nodes} {}
+
+  void add(const PeerId& peer, const std::string& name) {
+    if (name.empty() || nodes_.find(peer)) return;
+    if (recent_.size() >= generation_max && !recent_.contains(peer)) older_ = std::exchange(recent_, {});
+    recent_[peer] = name;
+  }
+
+  // Empty if the name is not known.
+  [[nodiscard]] std::string find(const PeerId& peer) const {
+    if (const NodeEntry* node = nodes_.find(peer)) return node->name;
+    const auto& names = recent_.contains(peer) ? recent_ : older_;
+    const auto known = names.find(peer);
+    return known == names.end() ? std::string{} : known->second;
+  }
+
+  // The start of the id stands for an unknown name.
+  [[nodiscard]] std::string label(const PeerId& peer) const {
+    const std::string name = find(peer);
+    return name.empty() ? nodes_.name_of(peer) : name;
+  }
+
+ private:
+  static constexpr std::size_t generation_max = 4096;
+
+  const NodeRegister& nodes_;
+  std::map<PeerId, std::string> recent_, older_;
+};
+
+}  // namespace boato
