@@ -149,6 +149,9 @@ set(bench_store_sources
   bench/store_bench.cpp
 )
 set(topo_sources
+  topo/diff_text.cpp
+  topo/findings_reader.cpp
+  topo/findings_text.cpp
   topo/graph.cpp
   topo/layout.cpp
   topo/print.cpp
@@ -181,10 +184,14 @@ set(example_sources
 
 # Pictures and measures of an overlay, of text alone: no peer in it.
 find_package(nlohmann_json REQUIRED)
+# The simulator has its own copy of unicode.cpp, so that source must stay a unit of its own.
+add_library(boato_topo_text STATIC ../node/util/table.cpp ../node/util/unicode.cpp)
+target_include_directories(boato_topo_text PRIVATE ${PROJECT_SOURCE_DIR})
+target_link_libraries(boato_topo_text PRIVATE boato boato_warnings PkgConfig::utf8proc)
 add_library(boato_topo STATIC ${topo_sources})
 target_include_directories(boato_topo PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_features(boato_topo PUBLIC cxx_std_20)
-target_link_libraries(boato_topo PUBLIC boato PRIVATE boato_warnings nlohmann_json::nlohmann_json)
+target_link_libraries(boato_topo PUBLIC boato PRIVATE boato_topo_text boato_warnings nlohmann_json::nlohmann_json)
 boato_unity(boato_topo)
 boato_unit(boato_topo print topo/print.cpp)
 

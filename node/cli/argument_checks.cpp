@@ -281,19 +281,29 @@ std::optional<Exit> ArgumentParser::finish() {
                                           "'boato sub --format %i' and 'boato pub --json'"};
   if (args_.command == "topo") {
     const std::string& action = args_.topo.action;
-    const std::size_t files = action == "diff" ? 2 : action == "tree" ? 1 : 0;
+    const bool has_since = app_.get_subcommand("topo")->count("--since") > 0;
+    const std::size_t files = action == "diff" && !has_since ? 2 : action == "tree" ? 1 : 0;
     const bool of_tree = !args_.topo.publisher.empty() || !args_.topo.svg.empty();
     if (args_.topo.files.size() != files || (action == "tree" && args_.topo.files.front().empty())) {
-      checked = Error{Errc::bad_config,
-                      action == "diff"   ? "topo diff needs two files written by 'boato topo json'"
-                      : action == "tree" ? "topo tree needs one topic, such as: boato topo tree hello/world"
-                                         : "topo " + action + " takes no file"};
+      checked =
+          Error{Errc::bad_config,
+                action == "diff"
+                    ? "topo diff needs two files written by 'boato topo json', or --since TIME without files"
+                : action == "tree" ? "topo tree needs one topic, such as: boato topo tree hello/world"
+                                   : "topo " + action + " takes no file"};
     } else if (of_tree && action != "tree") {
       checked = Error{Errc::bad_config, "--publisher and --svg apply only to topo tree"};
     } else if (!args_.topo.publisher.empty() && !is_node_name(args_.topo.publisher)) {
       checked = Error{Errc::bad_config,
                       "--publisher must be a node's name, a peer id or a prefix of one (a to z and 2 to 7), "
                       "as printed by 'boato peers'"};
+    }
+    if (has_since) {
+      args_.topo.since = parse_duration(topo_since_);
+      if (action != "diff") checked = Error{Errc::bad_config, "--since applies only to topo diff"};
+      if (!args_.topo.since)
+        checked = Error{Errc::bad_config, "--since needs a duration with a unit, such as 10m"};
+      if (args_.topo.since) args_.topo.since = bounded(*args_.topo.since);
     }
     if (!topo_within_.empty()) {
       const auto within = parse_duration(topo_within_);

@@ -51,7 +51,7 @@ class ArgumentParser {
   Arguments args_{};
   QueueParser queue_{args_};
   MessagingOptions messaging_{args_};
-  std::string name_{}, data_dir_{}, http_{}, ttl_{}, within_{}, sub_within_{}, topo_within_{},
+  std::string name_{}, data_dir_{}, http_{}, ttl_{}, within_{}, sub_within_{}, topo_within_{}, topo_since_{},
       topic_within_{}, rate_{};
   std::vector<std::string> listen_{}, join_{}, node_attributes_{}, pub_attributes_{}, set_attributes_{},
       retain_{};

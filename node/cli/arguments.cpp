@@ -348,7 +348,7 @@ void ArgumentParser::add_looking() {
       ->required();
   join_option(trace);
   CLI::App* topo = command("topo");
-  topo->add_option("ACTION", args_.topo.action, "show, json, dot, svg, stats, diff, tree")
+  topo->add_option("ACTION", args_.topo.action, "show, links, json, dot, svg, stats, diff, tree")
       ->required()
       ->check(one_of_words(topo_actions));
   topo->add_option("FILE|TOPIC", args_.topo.files,
@@ -358,6 +358,9 @@ void ArgumentParser::add_looking() {
                    "one publisher")
       ->type_name("KEY");
   topo->add_option("--svg", args_.topo.svg, "tree: also draw the tree into this SVG file")->type_name("FILE");
+  topo->add_option("--since", topo_since_,
+                   "diff: list the changes of this period, such as 10m, without files")
+      ->type_name("TIME");
   topo->add_option("-W,--within", topo_within_, "how long to wait for the peers' answers (default 2s)")
       ->type_name("TIME");
   join_option(topo);
@@ -369,7 +372,9 @@ void ArgumentParser::add_nodes() {
   join_option(app);
   for (const auto& [action, what] :
        {std::pair{"forget", "declare a node gone for good, so that its replicas are replaced now"},
-        std::pair{"check", "exit with code 0 only if every topic keeps its quorum without the node"}}) {
+        std::pair{"check",
+                  "exit with code 0 only if every topic keeps its quorum without the node, and no node is "
+                  "cut off"}}) {
     CLI::App* sub = app->add_subcommand(action, what);
     sub->add_option("NAME", args_.nodes.name, "the node's name, its id or a prefix of that")->required();
     join_option(sub);

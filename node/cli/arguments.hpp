@@ -116,6 +116,7 @@ struct TopoArguments {
   std::vector<std::string> files{};  // diff: before, after; tree: the topic
   std::string publisher{};           // tree: a key or how it begins; empty: the only one
   std::string svg{};                 // tree: a file to draw it into
+  std::optional<Duration> since{};   // diff: the timeline of this period takes the place of the files
   Duration within = std::chrono::seconds{2};
 };
 
@@ -155,8 +156,8 @@ struct HealthArguments {
 };
 
 inline constexpr std::array<const char*, 3> completion_shells{"bash", "zsh", "fish"};
-inline constexpr std::array<const char*, 7> topo_actions{"show",  "json", "dot", "svg",
-                                                         "stats", "diff", "tree"};
+inline constexpr std::array<const char*, 8> topo_actions{"show", "links", "json", "dot",
+                                                         "svg",  "stats", "diff", "tree"};
 
 struct CompletionArguments {
   std::string shell{};  // its script is wanted; otherwise the candidates for the word that is being typed

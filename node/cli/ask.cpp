@@ -2,6 +2,7 @@
 #include "node/cli/ask.hpp"
 
 #include "node/server/admin/listing_requests.hpp"
+#include "node/util/awaited_words.hpp"
 
 #include <signal.h>
 
@@ -89,14 +90,8 @@ bool resolves_partitions(Client& client, const std::string& name) {
 }
 
 std::string awaited_words(const Json& waiting) {
-  const std::string why = waiting.value("why", "");
-  const std::string due = "sequence number " + std::to_string(waiting.value("number", std::uint64_t{0}));
-  const std::string event = waiting.value("awaits", "an unknown event");
-  if (why == "cause") return event + ", a causal predecessor";
-  if (why == "payload") return event + ", which has " + due;
-  if (why == "number") return "a sequence number; " + due + " is next";
-  if (why == "quorum") return "a quorum of replicas to store or order it";
-  return event + " from the same publisher";
+  return awaited_words(waiting.value("why", ""), waiting.value("awaits", ""),
+                       waiting.value("number", std::uint64_t{0}));
 }
 
 }  // namespace boato

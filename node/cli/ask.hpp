@@ -4,7 +4,7 @@
 
 #include "node/cli/arguments.hpp"
 #include "node/cli/client.hpp"
-#include "node/cli/table.hpp"
+#include "node/util/table.hpp"
 
 #include <functional>
 #include <vector>

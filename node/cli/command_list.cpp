@@ -147,17 +147,20 @@ constexpr CommandText texts[] = {
      "Exit codes: 0 no problem, 7 a problem was found, 3 no node answers."},
     {"topo", "show the topology of the overlay",
      "  boato topo show\n"
+     "  boato topo links                          the busiest links first\n"
+     "  boato topo stats                          includes the cut nodes\n"
      "  boato topo svg > overlay.svg\n"
      "  boato topo json > before.json\n"
-     "  boato topo stats\n"
      "  boato topo diff before.json after.json\n"
+     "  boato topo diff --since 10m               what has changed; exit code 7 if anything has\n"
      "  boato topo tree orders --publisher k3f9 --svg tree.svg    the path of the newest event"},
-    {"trace", "show the delivery state of an event at each peer",
+    {"trace", "show what has become of an event at each subscriber",
      "  boato sub orders --format '%i %p\\n'       print event ids\n"
-     "  boato trace orders q3f7...:1764000000:1   how each peer received it, and whether it was delivered\n"
-     "  boato trace orders q3f7...:1764000000:1 --json | jq 'select(.fate == \"waits\")'\n\n"
-     "Peers cache events for about a minute. For an older event, a peer reports only that it is not "
-     "missing."},
+     "  boato trace orders q3f7...:1764000000:1   how each peer received it, and each subscription's "
+     "verdict\n"
+     "  boato trace orders q3f7...:1764000000:1 --json | jq 'select(.verdict == \"lost\")'\n\n"
+     "The verdicts are consumed, waiting, held_back, filtered, before_start, no_right, lost and unknown.\n"
+     "A subscriber that does not answer is listed as unknown."},
     {"init", "set up the first host of a guarded overlay",
      "  boato init --name a --run\n"
      "  sudo boato init --system && sudo systemctl enable --now boato\n\n"

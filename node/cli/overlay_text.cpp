@@ -77,25 +77,6 @@ RankedRow gateway_row(const Json& gateway) {
 
 }  // namespace
 
-std::string rounded_size(std::uint64_t bytes) {
-  if (bytes < 1024) return std::to_string(bytes) + " B";
-  constexpr std::array units{"KiB", "MiB", "GiB", "TiB"};
-  double size = static_cast<double>(bytes) / 1024;
-  std::size_t unit = 0;
-  for (; size >= 1024 && unit + 1 < units.size(); ++unit) size /= 1024;
-  std::array<char, 32> text{};
-  std::snprintf(text.data(), text.size(), "%.1f %s", size, units[unit]);
-  return text.data();
-}
-
-std::string rounded_duration(std::uint64_t seconds) {
-  const std::uint64_t minutes = seconds / 60, hours = minutes / 60, days = hours / 24;
-  if (days > 0) return std::to_string(days) + "d " + std::to_string(hours % 24) + "h";
-  if (hours > 0) return std::to_string(hours) + "h " + std::to_string(minutes % 60) + "m";
-  if (minutes > 0) return std::to_string(minutes) + "m " + std::to_string(seconds % 60) + "s";
-  return std::to_string(seconds) + "s";
-}
-
 std::string health_line(const Json& health) {
   const Json nodes = health.value("nodes", Json::object());
   const std::size_t problems = health.value("problems", Json::array()).size();

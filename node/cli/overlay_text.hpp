@@ -2,17 +2,14 @@
 // The views of the whole overlay (node/health/views.hpp) as text.
 #pragma once
 
-#include "node/cli/table.hpp"
 #include "node/util/json.hpp"
+#include "node/util/rounded_text.hpp"
+#include "node/util/table.hpp"
 
 #include <cstdint>
 #include <string>
 
 namespace boato {
-
-[[nodiscard]] std::string rounded_size(std::uint64_t bytes);
-// The two largest units, such as "3h 12m".
-[[nodiscard]] std::string rounded_duration(std::uint64_t seconds);
 
 // "18 nodes up, 2 down: 3 problems"
 [[nodiscard]] std::string health_line(const Json& health);

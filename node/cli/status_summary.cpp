@@ -2,7 +2,7 @@
 #include "node/cli/status_summary.hpp"
 
 #include "node/cli/overlay_text.hpp"
-#include "node/cli/table.hpp"
+#include "node/util/table.hpp"
 #include "node/util/text.hpp"
 
 #include <cstdint>

@@ -14,6 +14,15 @@
 namespace boato {
 namespace {
 
+// "ID  NAME  room=4"
+std::string member_words(const Json& member) {
+  std::string words = member.value("id", "") + "  " + member.value("name", "");
+  const Json attributes = member.value("attrs", Json::object());
+  for (const auto& [name, value] : attributes.items())
+    words += "  " + name + '=' + (value.is_string() ? value.get<std::string>() : to_line(value));
+  return printable(words);
+}
+
 // One run of `boato group join` or `boato group receive`.
 class GroupReader {
  public:
@@ -57,7 +66,10 @@ void GroupReader::on_status(const Json& item) {
   if (state == "ready" && !std::exchange(ready_, true))
     announce_ready(arguments_.sub, "ready group=" + arguments_.group.name);
   if (report_.json()) return;
-  const std::string text = state + ' ' + item.value("detail", item.value("peer", ""));
+  const std::string text =
+      state + ' ' + printable(item.value("detail", item.value("peer_name", item.value("peer", ""))));
+  for (const Json& member : item.value("members", Json::array()))
+    report_.detail("member " + member_words(member));
   if (state == "ready" || state == "live" || state == "closed" || state.starts_with("member_"))
     report_.detail(text);
   else
@@ -136,9 +148,14 @@ Exit run_group(const Arguments& arguments, const Config& config, Report& report)
   }
   const Asked asked = ask_once(arguments, config, report, request, std::chrono::seconds{30});
   if (asked.failed) return *asked.failed;
-  for (const Json& item : asked.items)
-    if (report.json() || group.action == "members")
-      report.out.line(report.json() ? to_line(item) : item.value("id", ""));
+  // Scripts read one id from each line.
+  const bool shows_names = report.verbose() || ::isatty(STDOUT_FILENO) == 1;
+  for (const Json& item : asked.items) {
+    if (report.json())
+      report.out.line(to_line(item));
+    else if (group.action == "members")
+      report.out.line(shows_names ? member_words(item) : item.value("id", ""));
+  }
   return Exit::done;
 }
 

@@ -1,17 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// status, peers, topo: looking at a peer and at the overlay around it.
+// status, peers: looking at a peer and at its links.
 #include "node/cli/ask.hpp"
-#include "node/cli/beside.hpp"
 #include "node/cli/overlay_text.hpp"
 #include "node/cli/status_summary.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/queue_json.hpp"
 #include "node/util/text.hpp"
 
-#include <sys/mman.h>
 #include <unistd.h>
-
-#include <cstdio>
 
 namespace boato {
 namespace {
@@ -30,22 +26,22 @@ void print_json(const std::vector<Json>& items, Report& report) {
   for (const Json& item : items) report.out.line(to_line(item));
 }
 
-std::string milliseconds(std::int64_t micros) {
-  char text[32];
-  std::snprintf(text, sizeof text, "%.1f ms", static_cast<double>(micros) / 1000);
-  return text;
-}
-
 void print_links(const std::vector<Json>& items, Report& report) {
-  std::vector<std::vector<std::string>> rows{{"PEER", "ROLES", "ROUND TRIP", "ADDRESSES", "NAME"}};
+  std::vector<std::vector<std::string>> rows{
+      {"PEER", "ROLES", "ROUND TRIP", "ADDRESSES", "NAME", "SENT", "RECEIVED", "BACKLOG"}};
   for (const Json& item : items) {
     std::string roles;
     for (const char* role : {"active", "mesh", "finger", "relayed"}) {
       if (item.value(role, false)) roles += (roles.empty() ? "" : ",") + std::string{role};
     }
+    if (item.contains("relay_names")) roles += " by " + list_words(item["relay_names"]);
     rows.push_back({item.value("id", ""), roles.empty() ? "-" : roles,
-                    milliseconds(item.value("rtt_us", std::int64_t{0})),
-                    list_words(item.value("addresses", Json::array())), printable(item.value("name", ""))});
+                    round_trip_text(Duration{item.value("rtt_us", std::int64_t{0})}),
+                    list_words(item.value("addresses", Json::array())), printable(item.value("name", "")),
+                    rate_text(item.value("sent_bytes_per_s", 0.0)),
+                    rate_text(item.value("received_bytes_per_s", 0.0)),
+                    rounded_size(item.value("backlog_bytes", std::uint64_t{0})) +
+                        (item.value("saturated", false) ? ", saturated" : "")});
   }
   report.out.write(table(rows));
 }
@@ -166,40 +162,6 @@ Exit run_peers(const Arguments& arguments, const Config& config, Report& report)
   }
   report.out.flush();
   return Exit::done;
-}
-
-// Asks for the overlay; everything but `json` is drawn by boato-topo, which reads such a document from stdin.
-Exit run_topo(const Arguments& arguments, const Config& config, Report& report) {
-  const TopoArguments& topo = arguments.topo;
-  std::vector<std::string> words{topo.action};
-  if (report.json()) words.emplace_back("--json");
-  if (topo.action == "diff") {
-    words.insert(words.end(), topo.files.begin(), topo.files.end());
-    return exec_beside("boato-topo", words);
-  }
-  Json request{{"do", "topology"}, {"within_us", topo.within.count()}};
-  if (topo.action == "tree") {
-    request["topic"] = topo.files.front();
-    request["publisher"] = topo.publisher;
-    if (!topo.svg.empty()) words.insert(words.end(), {"--svg", topo.svg});
-  }
-  const Asked asked = ask_once(
-      arguments, config, report, request, 2 * topo.within + answer_within,
-      [](const auto& items) { return items ? !items->empty() : items.error().code != Errc::no_such; });
-  if (asked.failed) return *asked.failed;
-  const std::string document = asked.items.empty() ? std::string{} : to_line(asked.items.front()) + '\n';
-  if (topo.action == "json") {
-    report.out.write(document);
-    report.out.flush();
-    return Exit::done;
-  }
-  const int memory = ::memfd_create("topology", 0);
-  if (memory < 0 || !write_all(memory, document) || ::lseek(memory, 0, SEEK_SET) != 0 ||
-      ::dup2(memory, STDIN_FILENO) < 0) {
-    return report.error(Exit::fault, Errc::internal, "cannot create an in-memory file for the topology");
-  }
-  words.emplace_back("-");
-  return exec_beside("boato-topo", words);
 }
 
 }  // namespace boato

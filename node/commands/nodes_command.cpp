@@ -5,13 +5,14 @@
 #include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
+#include "node/util/verdict_words.hpp"
 
 #include <chrono>
 
 namespace boato {
 namespace {
 
-constexpr Duration nodes_answer_within = std::chrono::seconds{15};
+constexpr Duration nodes_answer_within = std::chrono::seconds{60};
 
 std::string listed_texts(const Json& item, const char* key) {
   return printable(join_texts(item.value(key, std::vector<std::string>{}), ", "));
@@ -54,9 +55,24 @@ void print_nodes(const std::vector<Json>& nodes, Report& report) {
 void print_risks(const std::vector<Json>& risks, Report& report) {
   std::vector<std::vector<std::string>> rows{{"TOPIC", "READY", "NEEDED", "MISSING"}};
   for (const Json& risk : risks)
-    rows.push_back({printable(risk.value("topic", "")), to_line(risk.value("ready", Json(0))),
-                    to_line(risk.value("needed", Json(0))), or_dash(listed_texts(risk, "missing"))});
-  if (!risks.empty()) report.out.write(table(rows));
+    if (risk.value("t", "") == "at_risk")
+      rows.push_back({printable(risk.value("topic", "")), to_line(risk.value("ready", Json(0))),
+                      to_line(risk.value("needed", Json(0))), or_dash(listed_texts(risk, "missing"))});
+  if (rows.size() > 1) report.out.write(table(rows));
+}
+
+Error stop_refusal(const std::string& name, const std::vector<Json>& risks) {
+  std::vector<std::string> causes, cut_off;
+  std::size_t topics = 0;
+  for (const Json& risk : risks) {
+    topics += risk.value("t", "") == "at_risk" ? 1 : 0;
+    for (const Json& node : risk.value("nodes", Json::array())) cut_off.push_back(node.value("name", ""));
+  }
+  if (topics > 0)
+    causes.push_back(std::to_string(topics) + (topics == 1 ? " topic" : " topics") + " would have no quorum");
+  if (!cut_off.empty()) causes.push_back("it is the only connection to " + printable(some_names(cut_off)));
+  return {topics > 0 ? Errc::no_quorum : Errc::unreachable,
+          name + " may not stop now: " + join_texts(causes, ", and ")};
 }
 
 }  // namespace
@@ -74,16 +90,14 @@ Exit run_nodes(const Arguments& arguments, const Config& config, Report& report)
     print_nodes(asked.items, report);
   } else if (nodes.action == "check") {
     print_risks(asked.items, report);
-    if (asked.items.empty()) report.say(name + " may stop: every topic keeps its quorum");
+    if (asked.items.empty())
+      report.say(name + " may stop: every topic keeps its quorum, and no node that answers is cut off");
   } else {
     report.say("forgot " + name + "; its replicas are replaced where a quorum and a spare node exist");
   }
   if (nodes.action != "check" || asked.items.empty()) return Exit::done;
   report.out.flush();
-  const std::size_t count = asked.items.size();
-  return report.error(Error{Errc::no_quorum, name + " may not stop now: " + std::to_string(count) +
-                                                 (count == 1 ? " topic" : " topics") +
-                                                 " would have no quorum"});
+  return report.error(stop_refusal(name, asked.items));
 }
 
 }  // namespace boato

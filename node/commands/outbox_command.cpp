@@ -2,8 +2,8 @@
 // `boato outbox`: lists, exports and discards the events that wait on the local node's disk.
 #include "node/cli/client.hpp"
 #include "node/cli/overlay_text.hpp"
-#include "node/cli/table.hpp"
 #include "node/commands/commands.hpp"
+#include "node/util/table.hpp"
 #include "node/util/text.hpp"
 
 #include <csignal>

@@ -2,7 +2,6 @@
 // `boato backup`, `boato restore`, `boato topic` with export and import, and `boato queue` with export,
 // import, peek and move.
 #include "node/cli/ask.hpp"
-#include "node/cli/table.hpp"
 #include "node/cli/transfer_file.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/contract_json.hpp"
@@ -12,6 +11,7 @@
 #include "node/format/transfer_json.hpp"
 #include "node/host/backup/open_files.hpp"
 #include "node/util/join_texts.hpp"
+#include "node/util/table.hpp"
 
 #include <csignal>
 

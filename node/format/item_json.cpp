@@ -160,72 +160,10 @@ Json to_json(const Receipt& receipt, std::string_view topic, Duration took) {
   return json;
 }
 
-namespace {
-
 Json waiting_json(const WaitingInfo& waiting) {
   Json json{{"first", to_text(waiting.first)}, {"count", waiting.count}, {"why", waiting.why}};
   if (waiting.awaits) json["awaits"] = to_text(*waiting.awaits);
   if (waiting.number > 0) json["number"] = waiting.number;
-  return json;
-}
-
-std::string_view fate_name(Topology::Fate fate) {
-  switch (fate) {
-    case Topology::Fate::none: return "none";
-    case Topology::Fate::away: return "away";
-    case Topology::Fate::waits: return "waits";
-    case Topology::Fate::delivered: return "delivered";
-    case Topology::Fate::others: return "others";
-    case Topology::Fate::passed: return "passed";
-  }
-  return "none";
-}
-
-std::string_view way_name(Topology::Way way) {
-  switch (way) {
-    case Topology::Way::none: return "none";
-    case Topology::Way::member: return "member";
-    case Topology::Way::missing: return "missing";
-    case Topology::Way::own: return "own";
-    case Topology::Way::tree: return "tree";
-    case Topology::Way::repair: return "repair";
-  }
-  return "none";
-}
-
-}  // namespace
-
-Json to_json(const Topology& view) {
-  Json links = Json::array();
-  for (const Topology::Link& link : view.links) {
-    links.push_back(Json{{"peer", to_text(link.peer)},
-                         {"active", link.active},
-                         {"mesh", link.mesh},
-                         {"finger", link.finger},
-                         {"relayed", link.relayed},
-                         {"rtt_us", link.rtt.count()},
-                         {"addresses", link.addresses}});
-  }
-  Json json{{"id", to_text(view.id)}, {"name", view.name},       {"addresses", view.addresses},
-            {"topics", view.topics},  {"passive", view.passive}, {"links", std::move(links)}};
-  if (view.way != Topology::Way::none) json["way"] = way_name(view.way);
-  if (view.fate != Topology::Fate::none) json["fate"] = fate_name(view.fate);
-  if (view.keeps.configuration > 0) json["keeps"] = view.keeps.events > 0;
-  if (view.from) json["from"] = to_text(*view.from);
-  if (view.hops > 0) json["hops"] = view.hops;
-  return json;
-}
-
-Json trace_json(const Topology& view) {
-  Json json{{"t", "trace"},
-            {"id", to_text(view.id)},
-            {"name", view.name},
-            {"fate", fate_name(view.fate)},
-            {"way", way_name(view.way)}};
-  if (view.waits) json["waits"] = waiting_json(*view.waits);
-  if (view.from) json["from"] = to_text(*view.from);
-  if (view.hops > 0) json["hops"] = view.hops;
-  if (view.keeps.configuration > 0) json["keeps"] = view.keeps.events > 0;
   return json;
 }
 
@@ -244,18 +182,6 @@ Json to_json(const ReplicaInfo& replica) {
   json["behind"] = replica.keeps.behind;
   json["streams"] = std::move(streams);
   return json;
-}
-
-Json to_json(const EventTree& tree) {
-  Json peers = Json::array();
-  for (const Topology& view : tree.peers) peers.push_back(to_json(view));
-  return Json{{"t", "topology"},
-              {"topic", tree.topic},
-              {"event",
-               {{"publisher", to_text(tree.event.publisher)},
-                {"incarnation", tree.event.incarnation},
-                {"seq", tree.event.seq}}},
-              {"peers", std::move(peers)}};
 }
 
 namespace {

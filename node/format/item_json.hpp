@@ -22,9 +22,7 @@ namespace boato {
 [[nodiscard]] Json to_json(const Status& status);
 [[nodiscard]] Json to_json(const Rollback& rollback);
 [[nodiscard]] Json to_json(const Receipt& receipt, std::string_view topic, Duration took);
-[[nodiscard]] Json to_json(const Topology& view);
-[[nodiscard]] Json to_json(const EventTree& tree);
-[[nodiscard]] Json trace_json(const Topology& view);  // what became of the event there
+[[nodiscard]] Json waiting_json(const WaitingInfo& waiting);
 [[nodiscard]] Json to_json(const ReplicaInfo& replica);
 [[nodiscard]] Json to_json(const TopicInfo& info);
 [[nodiscard]] Json to_json(const Metric& metric);

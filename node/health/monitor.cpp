@@ -2,6 +2,7 @@
 #include "node/health/monitor.hpp"
 
 #include "node/health/rules.hpp"
+#include "node/host/topology/mapping.hpp"
 
 #include <algorithm>
 
@@ -12,7 +13,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration answer_within = 2s;
 constexpr Duration confirmed_after = 1s;  // also the shortest time over which a rate is measured
-constexpr Duration forgotten_after = 5min;
+constexpr Duration forgotten_after = 5min, dials_repeated_after = 2min;
 // A survey costs in proportion to the peers and to the topics that they report.
 constexpr Duration interval_least = 1s, interval_per_peer = 20ms, interval_per_topic = 200us;
 
@@ -25,6 +26,17 @@ Duration affordable_interval(const Overlay& overlay) {
 std::string identity_of(const Problem& problem) {
   const Subject& subject = problem.subjects.front();
   return std::string{problem.kind}.append("\n").append(subject.type).append("\n").append(subject.key);
+}
+
+// The timeline has its own entries for nodes that are down.
+std::vector<NotedProblem> noted(const std::vector<Problem>& problems) {
+  std::vector<NotedProblem> list;
+  for (const Problem& problem : problems)
+    if (problem.kind != "node_down" && problem.kind != "site_down")
+      for (const Subject& subject : problem.subjects)
+        list.push_back({problem_key(problem.kind, subject.key), subject.name, std::string{problem.title},
+                        problem.cause});
+  return list;
 }
 
 }  // namespace
@@ -75,30 +87,25 @@ std::shared_ptr<const Snapshot> Monitor::refresh(bool needs_rates) {
     lock.unlock();
     if (!stops) snapshot = assess(collect(), has_doubts);
   }
+  note_problems(peer_, noted(snapshot.problems));
   const std::lock_guard lock{mutex_};
   return snapshot_ = std::make_shared<const Snapshot>(std::move(snapshot));
 }
 
 Answers Monitor::collect() {
   Answers answers{.self = peer_.id()};
-  // A guest may not have the register yet. A node lists its register without a pause.
-  const auto list = [&](Duration within) {
-    auto nodes = list_nodes(peer_, within);
-    return nodes ? std::move(*nodes) : std::vector<NodeInfo>{};
-  };
-  std::size_t known = list(0s).size();
-  if (known == 0) known = list(1s).size();
-  answers.views = peer_.survey(answer_within + interval_per_peer * known);
-  std::map<PeerId, report::Question> questions;
-  for (const Topology& view : answers.views)
-    questions[view.id] = {true, wants_history_ ? history_.reported_upto(view.id) : UINT64_MAX};
+  answers.roll = call_roll(peer_, answer_within);
+  auto questions = answers.roll.to_all({.summary = true, .links = true});
+  if (wants_history_)
+    for (auto& [id, question] : questions) question.history_after = history_.reported_upto(id);
   answers.at = std::chrono::time_point_cast<Duration>(std::chrono::system_clock::now());
   answers.reports = collect_reports(peer_, questions, answer_within);
-  answers.nodes = list(0s);
   std::vector<PeerId> silent;
-  for (const NodeInfo& node : answers.nodes)
+  for (const NodeInfo& node : answers.roll.nodes)
     if (node.state == NodeInfo::State::up && !questions.contains(node.id)) silent.push_back(node.id);
   probe_silent_nodes(peer_, silent);
+  answers.map = assemble_map(answers.roll, answers.reports);
+  add_weak_points(peer_, answer_within, dials_repeated_after, answers.map);
   answers.topics = peer_.topics();
   answers.queues = peer_.queues();
   answers.access = access_state(peer_);

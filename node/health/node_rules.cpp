@@ -22,12 +22,13 @@ void check_presence(const PeerRow& peer, const Subject& node, std::vector<Proble
                    .remedy = "Start the node again. If it is gone for good, run 'boato nodes forget NAME'.",
                    .since = peer.info.since == WallTime{} ? std::nullopt : std::optional{peer.info.since}});
   if (peer.is_silent())
-    out.push_back({.kind = "node_silent",
-                   .title = "No answer",
-                   .subjects = {node},
-                   .cause = "The register lists the node as up, but it did not answer the survey.",
-                   .remedy = "Check its load, and run 'boato doctor net' on its host.",
-                   .may_be_brief = true});
+    out.push_back(
+        {.kind = "node_silent",
+         .title = "No answer",
+         .subjects = {node},
+         .cause = "The register lists the node as up, but it did not answer the survey.",
+         .remedy = "Check whether its process runs or is overloaded, and run 'boato doctor net' on its host.",
+         .may_be_brief = true});
 }
 
 void check_sites(const Overlay& overlay, std::vector<Problem>& out) {
@@ -226,6 +227,7 @@ void find_node_problems(const Overlay& overlay, std::vector<Problem>& out) {
 
 std::vector<Problem> find_risks(const Overlay& overlay) {
   std::vector<Problem> risks;
+  find_link_risks(overlay, risks);
   if (std::ranges::count_if(overlay.peers, [](const auto& peer) { return peer.second.info.stores; }) < 3)
     return risks;
   for (const auto& [id, peer] : overlay.peers)
@@ -242,6 +244,7 @@ std::vector<Problem> find_risks(const Overlay& overlay) {
 std::vector<Problem> find_problems(const Overlay& overlay) {
   std::vector<Problem> problems;
   find_node_problems(overlay, problems);
+  find_link_problems(overlay, problems);
   find_topic_problems(overlay, problems);
   return problems;
 }

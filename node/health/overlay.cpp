@@ -52,13 +52,12 @@ class Growth {
 };
 
 void add_peers(Answers& answers, Overlay& overlay) {
-  for (NodeInfo& node : answers.nodes)
+  for (NodeInfo& node : answers.roll.nodes)
     if (const PeerId id = node.id; node.state != NodeInfo::State::left)
       overlay.peers.emplace(id, PeerRow{std::move(node), true});
-  for (Topology& view : answers.views) {
+  for (Topology& view : answers.roll.views) {
     PeerRow& peer = overlay.peers[view.id];
     peer.answered = true;
-    peer.links = std::move(view.links);
     if (peer.registered) continue;
     peer.info.id = view.id;
     peer.info.name = std::move(view.name);
@@ -189,6 +188,8 @@ bool TopicRow::has_quorum() const {
 }
 
 std::string Overlay::name_of(const PeerId& id) const {
+  if (const auto leaf = leaf_names.find(id); leaf != leaf_names.end() && !leaf->second.empty())
+    return leaf->second;
   const auto peer = peers.find(id);
   return peer == peers.end() || peer->second.info.name.empty() ? to_text(id).substr(0, 12)
                                                                : peer->second.info.name;
@@ -202,6 +203,9 @@ const TopicRow* Overlay::topic_of_queue(const std::string& queue) const {
 Overlay assemble(Answers answers, const Overlay* earlier) {
   Overlay overlay{answers.at, answers.self};
   overlay.access = std::move(answers.access);
+  overlay.map = std::move(answers.map);
+  for (const MapPeer& parent : overlay.map.peers)
+    for (const NamedPeer& leaf : parent.leaves) overlay.leaf_names[leaf.id] = leaf.name;
   add_peers(answers, overlay);
   add_declarations(answers, overlay);
   add_reports(overlay, earlier);

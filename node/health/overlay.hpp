@@ -4,9 +4,9 @@
 
 #include <boato/access.hpp>
 #include <boato/nodes.hpp>
-#include <boato/peer.hpp>
+#include <boato/topology.hpp>
 
-#include "node/host/api/reports.hpp"
+#include "node/host/topology/roll_call.hpp"
 
 #include <map>
 #include <optional>
@@ -22,7 +22,6 @@ struct PeerRow {
   NodeInfo info;            // of a peer outside the register: its id, name and addresses
   bool registered = false;  // it is a node
   bool answered = false;
-  std::vector<Topology::Link> links{};
   std::optional<report::Node> report{};  // none from a peer of an older release
   Rate published{}, sent_bytes{};
 
@@ -87,6 +86,8 @@ struct Overlay {
   std::map<std::string, QueueRow> queues{};  // including the queues of consumer groups
   AccessState access{};
   std::map<std::string, LogGroupRow> log_groups{};  // by "PROTOCOL:NAME"
+  OverlayMap map{};
+  std::map<PeerId, std::string> leaf_names{};
 
   // The start of the id if the peer has no name.
   [[nodiscard]] std::string name_of(const PeerId& id) const;
@@ -98,9 +99,9 @@ struct Overlay {
 struct Answers {
   WallTime at{};
   PeerId self;
-  std::vector<NodeInfo> nodes{};
-  std::vector<Topology> views{};
+  RollCall roll{};
   Reports reports{};
+  OverlayMap map{};
   std::vector<TopicInfo> topics{};
   std::vector<QueueInfo> queues{};
   AccessState access{};

@@ -13,7 +13,7 @@ std::string list_names(const std::vector<Subject>& subjects) {
   for (std::size_t i = 0; i < subjects.size() && i < listed_max; ++i) {
     const Subject& subject = subjects[i];
     if (i > 0) text += ", ";
-    if (subject.type != "node") text.append(subject.type).append(" ");
+    if (subject.type != "node" && subject.type != "link") text.append(subject.type).append(" ");
     text += subject.name;
   }
   if (subjects.size() > listed_max) text += " and " + std::to_string(subjects.size() - listed_max) + " more";

@@ -13,9 +13,10 @@
 namespace boato::health {
 
 struct Subject {
-  std::string_view type;  // "node", "topic", "queue" or "group"
+  std::string_view type;  // "node", "link", "topic", "queue" or "group"
   std::string name;
-  std::string key;  // what identifies it: a node's id, or the name of a group's queue
+  std::string
+      key;  // what identifies it: a node's id, the ids of a link's ends, or the name of a group's queue
 
   auto operator<=>(const Subject&) const = default;
 };

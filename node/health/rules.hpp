@@ -11,10 +11,13 @@ namespace boato::health {
 // Each problem has one subject.
 [[nodiscard]] std::vector<Problem> find_problems(const Overlay& overlay);
 
-// Settings that invite a later fault. They leave the state of the overlay as it is.
+// Settings and weak points that invite a later fault. They leave the state of the overlay as it is.
 [[nodiscard]] std::vector<Problem> find_risks(const Overlay& overlay);
 [[nodiscard]] Subject node_subject(const Overlay& overlay, const PeerId& id);
 void find_node_problems(const Overlay& overlay, std::vector<Problem>& out);
+// It must follow find_node_problems(), because it explains some of those.
+void find_link_problems(const Overlay& overlay, std::vector<Problem>& out);
+void find_link_risks(const Overlay& overlay, std::vector<Problem>& out);
 void find_topic_problems(const Overlay& overlay, std::vector<Problem>& out);
 
 }  // namespace boato::health

@@ -4,6 +4,8 @@
 #include "node/format/contract_json.hpp"
 #include "node/format/queue_json.hpp"
 #include "node/format/reader_names.hpp"
+#include "node/format/topology_json.hpp"
+#include "node/health/link_view.hpp"
 #include "node/health/rules.hpp"
 #include "node/util/printable.hpp"
 
@@ -97,12 +99,14 @@ void add_node_details(const Overlay& overlay, const PeerRow& peer, Json& node) {
   Json tags = Json::object(), links = Json::array(), stores = Json::array(), open = Json::array();
   for (const auto& [name, value] : peer.info.tags)
     tags[name] = std::visit([](const auto& tag) { return Json(tag); }, value);
-  for (const Topology::Link& link : peer.links) {
+  const MapPeer* mapped = overlay.map.find(peer.info.id);
+  for (const MapLink& link : mapped ? std::span{mapped->links} : std::span<const MapLink>{}) {
     const auto other = overlay.peers.find(link.peer);
     if (other == overlay.peers.end() || is_guest(other->second)) continue;
     links.push_back(named_json(overlay, link.peer));
     links.back().update(
         Json{{"neighbour", link.active}, {"relayed", link.relayed}, {"rtt_us", link.rtt.count()}});
+    links.back().update(load_json(link));
   }
   for (const auto& [name, topic] : overlay.topics)
     if (std::ranges::count(topic.replicas, peer.info.id, &ReplicaRow::id) > 0) stores.push_back(name);
@@ -320,10 +324,13 @@ Json overview_view(const Snapshot& snapshot, const std::string&) {
               {"history", std::move(history)}};
 }
 
+Json links_view(const Snapshot& snapshot, const std::string&) { return links_json(*snapshot.overlay); }
+
 using View = std::pair<std::string_view, Json (*)(const Snapshot&, const std::string& selected)>;
-constexpr std::array<View, 7> all_views{{{"health", health_view},
+constexpr std::array<View, 8> all_views{{{"health", health_view},
                                          {"overview", overview_view},
                                          {"nodes", nodes_view},
+                                         {"links", links_view},
                                          {"topics", topics_view},
                                          {"queues", queues_view<false>},
                                          {"groups", groups_view},

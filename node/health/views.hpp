@@ -11,8 +11,8 @@
 namespace boato::health {
 
 [[nodiscard]] bool is_view(std::string_view view);
-// A view is health, overview, nodes, topics, queues, groups or gateways. `selected` narrows a list to one
-// node, topic, queue or group, which then has more fields. Errors: no_such.
+// A view is health, overview, nodes, links, topics, queues, groups or gateways. `selected` narrows a list to
+// one node, topic, queue or group, which then has more fields. Errors: no_such.
 [[nodiscard]] Result<Json> view_json(const Snapshot& snapshot, std::string_view view,
                                      const std::string& selected = {});
 // {"id": ..., "name": ...}

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/http/console_api.hpp"
 
+#include "node/format/topology_json.hpp"
 #include "node/health/views.hpp"
 #include "node/server/admin/node_status.hpp"
+#include "node/server/admin/topology_requests.hpp"
 #include "node/util/printable.hpp"
 #include "node/util/start_text.hpp"
 
@@ -30,20 +32,47 @@ Json page_node_json(Hub& hub) {
   return node;
 }
 
+// A view only says that a link is relayed. The health model's map knows through whom.
+Json with_relays(Hub& hub, Json document) {
+  const auto snapshot = hub.health().latest(1, page_snapshot_grace);
+  if (!snapshot) return document;
+  for (Json& peer : document["peers"]) {
+    PeerId id;
+    const MapPeer* mapped = from_text(peer.value("id", ""), id) ? snapshot->overlay->map.find(id) : nullptr;
+    for (Json& link : peer["links"]) {
+      if (!mapped || !link.value("relayed", false) || !from_text(link.value("peer", ""), id)) continue;
+      if (const auto known = std::ranges::find(mapped->links, id, &MapLink::peer);
+          known != mapped->links.end())
+        link["relays"] = load_json(*known)["relays"];
+    }
+  }
+  return document;
+}
+
 Json page_topology_json(Hub& hub, const std::string& topic) {
+  if (topic.empty()) {
+    const auto map = map_overlay(hub.peer(), {page_survey_within, false});
+    return map ? to_json(*map) : to_json(map.error(), "error");
+  }
   Json peers = Json::array();
-  for (const Topology& view : topic.empty()
-                                  ? hub.names().survey(page_survey_within)
-                                  : hub.peer().survey(page_survey_within, SIZE_MAX, {.name = topic}))
+  for (const Topology& view : hub.peer().survey(page_survey_within, SIZE_MAX, {.name = topic}))
     peers.push_back(to_json(view));
-  return Json{{"t", "topology"}, {"peers", std::move(peers)}};
+  return with_relays(hub, Json{{"t", "topology"}, {"peers", std::move(peers)}});
+}
+
+Result<Json> page_timeline_json(Hub& hub, const std::string& since) {
+  const std::optional<Duration> period = since.empty() ? std::chrono::minutes{10} : parse_duration(since);
+  if (!period) return Error{Errc::bad_config, "'since' needs a duration with a unit, such as 10m"};
+  const auto timeline = overlay_timeline(hub.peer(), *period, page_survey_within);
+  if (!timeline) return timeline.error();
+  return to_json(*timeline);
 }
 
 Json page_path_json(Hub& hub, const std::string& topic, const std::string& event) {
   const std::optional<EventId> id = parse_event_id(event);
   const auto tree = id ? hub.peer().trace(topic, *id, page_survey_within)
                        : event_tree_of(hub, topic, event, page_survey_within);
-  return tree ? to_json(*tree) : to_json(tree.error(), "error");
+  return tree ? with_relays(hub, to_json(*tree)) : to_json(tree.error(), "error");
 }
 
 Result<report::Node> ask_one_peer(Hub& hub, const health::Overlay& overlay, const PeerId& id,
@@ -97,8 +126,12 @@ HttpAnswer ConsoleApi::answer(std::string_view route, const HttpRequest& request
   if (route == "messages") return browser_.stored(request, reader());
   if (route == "tail") return browser_.tail(request, reader());
   if (route == "topology")
-    return slow_.get("topology\n" + topic, topic.empty() ? page_answer_life : page_survey_life,
+    return slow_.get("topology\n" + topic, page_survey_life,
                      [this, topic] { return json_answer(page_topology_json(hub_, topic)); });
+  if (route == "timeline")
+    return slow_.get(
+        "timeline\n" + request.argument("since"), page_survey_life,
+        [this, since = request.argument("since")] { return result_answer(page_timeline_json(hub_, since)); });
   if (route == "path")
     return slow_.get("path\n" + topic + '\n' + event, page_answer_life,
                      [this, topic, event] { return json_answer(page_path_json(hub_, topic, event)); });

@@ -3,6 +3,7 @@
 import { Refusal, get } from "./api.js";
 import { MessageBrowser } from "./browser.js";
 import { element, patch } from "./dom.js";
+import { loadColumns } from "./findings.js";
 import { byteRate, bytes, clockTime, count, duration } from "./format.js";
 import { gatewayColumns } from "./lists.js";
 import { address, badge, card, diskUse, facts, link, listed, nodeLink, note, replicaState, tiles } from "./parts.js";
@@ -65,7 +66,7 @@ export function nodeView(id) {
   const links = new PagedTable([
     { head: "Node", cell: nodeLink, value: (other) => other.name },
     textColumn("Link", (other) => (other.relayed ? "relayed" : "direct")),
-    figureColumn("Round trip", (other) => other.rtt_us || null, duration),
+    ...loadColumns,
   ], "No links are known.");
   /** @type {PagedTable<Named>} */
   const leaves = new PagedTable([textColumn("Leaf", (leaf) => leaf.name), textColumn("Id", (leaf) => leaf.id, true)], "");

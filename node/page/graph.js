@@ -1,11 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-// Draws nodes and links, with zoom and pan. All links of one kind are one path, which keeps thousands cheap.
+// Draws nodes and links, with zoom and pan. All links of one kind and width are one path, which keeps thousands cheap.
 import { patch, shape } from "./dom.js";
 import { counted, duration } from "./format.js";
 import { arrange } from "./layout.js";
 
 const LABELLED_LINKS_MAX = 12, THIN_LINKS_FROM = 100, TAB_STOPS_MAX = 50, SPARSE_LABELS_FROM = 150;
-const LINK_KINDS = ["direct", "relayed", "forwarded", "repaired"];
+const LINK_KINDS = ["direct", "relayed", "forwarded", "repaired", "saturated"];
+// Each class of width has a quarter of the next one's load. Below IDLE_RATE, a link carries only pings and gossip.
+const LOAD_CLASSES = 5, IDLE_RATE = 1024;
+
+/** @param {number|undefined} rate @param {number} highest */
+function loadClass(rate, highest) {
+  if (rate === undefined) return "";
+  const steps = Math.floor(Math.log2(Math.max(highest, 16 * IDLE_RATE) / Math.max(rate, 1)) / 2);
+  return `load${rate < IDLE_RATE ? 0 : Math.max(LOAD_CLASSES - 1 - steps, 0)}`;
+}
 
 /** @param {{kind: string, state: string}} node @param {number} radius */
 export function symbol({ kind, state }, radius) {
@@ -90,22 +99,33 @@ export class Graph {
       const a = places.get(link.from), b = places.get(link.to);
       return a && b ? [{ ...link, a, b }] : [];
     });
-    const paths = LINK_KINDS.map((kind) => shape("path", { class: `link ${kind}`,
-      d: lines.filter((line) => line.kind === kind).map(({ a, b }) => `M${a.x} ${a.y}L${b.x} ${b.y}`).join("") }));
+    const highest = lines.reduce((most, { rate = 0 }) => Math.max(most, rate), 0);
+    /** @type {Map<string, string>} */
+    const drawn = new Map(LINK_KINDS.map((kind) => [kind, ""]));
+    // A relayed link is drawn through its relays. The most notable links come last, and thus on top.
+    const rank = (/** @type {GraphLink} */ link) => LINK_KINDS.indexOf(link.kind) * (highest + 1) + (link.rate ?? 0);
+    for (const { a, b, via = [], kind, rate } of lines.toSorted((first, second) => rank(first) - rank(second))) {
+      const points = [a, ...via.flatMap((id) => places.get(id) ?? []), b], name = `${kind} ${loadClass(rate, highest)}`.trim();
+      drawn.set(name, `${drawn.get(name) ?? ""}M${points.map(({ x, y }) => `${x} ${y}`).join("L")}`);
+    }
+    const paths = [...drawn].map(([name, d]) => shape("path", { class: `link ${name}`, d }));
     // Near the far end, where the links of one node have spread.
-    const times = lines.length > LABELLED_LINKS_MAX ? [] : lines.flatMap(({ a, b, rtt_us: rtt }) =>
-      (rtt ? [shape("text", { class: "rtt", x: 0.35 * a.x + 0.65 * b.x, y: 0.35 * a.y + 0.65 * b.y + 4 }, duration(rtt))] : []));
+    const times = lines.length > LABELLED_LINKS_MAX ? [] : lines.flatMap(({ a, b, via = [], rtt_us: rtt }) => {
+      const last = places.get(via.at(-1) ?? "") ?? a;
+      return rtt ? [shape("text", { class: "rtt", x: 0.35 * last.x + 0.65 * b.x, y: 0.35 * last.y + 0.65 * b.y + 4 }, duration(rtt))] : [];
+    });
     return [...paths, ...times];
   }
 
   /** @param {Map<string, Point>} places @param {number} radius */
   #nodes(places, radius) {
-    const { nodes, marks } = this.#scene;
+    const { nodes, marks, cuts } = this.#scene;
     return nodes.map((node) => shape("a", {
       class: ["node", node.kind, node.state, marks.has(node.id) ? `marked ${marks.get(node.id)}` : ""].join(" "),
       href: this.#addressOf(node.id), tabindex: nodes.length > TAB_STOPS_MAX ? -1 : 0,
       transform: `translate(${places.get(node.id)?.x} ${places.get(node.id)?.y})`,
-    }, shape("title", "", `${node.name}: ${node.kind}, ${node.state}`), symbol(node, radius)));
+    }, shape("title", "", `${node.name}: ${node.kind}, ${node.state}`), symbol(node, radius),
+    cuts?.has(node.id) && shape("circle", { class: "ring", r: 1.5 * radius + 3 })));
   }
 
   /**
@@ -113,9 +133,9 @@ export class Graph {
    * @param {Map<string, Point>} places @param {number} radius
    */
   #labels(places, radius) {
-    const { nodes, marks } = this.#scene;
+    const { nodes, marks, cuts } = this.#scene;
     const rank = (/** @type {GraphNode} */ node) =>
-      (marks.get(node.id) === "chosen" ? 4 : 0) + (node.state === "up" ? 0 : 2) + Number(marks.has(node.id));
+      (marks.get(node.id) === "chosen" ? 4 : 0) + (node.state === "up" && !cuts?.has(node.id) ? 0 : 2) + Number(marks.has(node.id));
     const isSparse = nodes.length >= SPARSE_LABELS_FROM * this.#view.zoom ** 2;
     const least = !isSparse ? 0 : marks.size < SPARSE_LABELS_FROM ? 1 : 2;
     /** @type {(Point & {node: GraphNode})[]} */

@@ -44,7 +44,8 @@ export function overviewView() {
     close: () => charts.forEach((chart) => chart.close()),
     async refresh(health) {
       patch(problems, health.problems.length > 0 ? problemList(health) :
-        element("p", { id: "problems", class: "problem good" }, `No problems. ${counted(health.nodes.up, "node")} answered.`));
+        element("p", { id: "problems", class: "problem good" }, `No problems. ${counted(health.nodes.up, "node")} answered.`),
+      health.risks.length > 0 && problemList(health, health.risks, ""));
       const overview = await get("overview");
       patch(figures, totalTiles(health, overview.totals));
       for (const chart of charts) chart.show(overview.history, health.surveyed_us);

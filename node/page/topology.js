@@ -2,10 +2,11 @@
 // The topology view: all nodes by site, and the links of the chosen node, topic or event. It also opens a file.
 import { Pending, Refusal, get } from "./api.js";
 import { element, patch, shape } from "./dom.js";
+import { Findings } from "./findings.js";
 import { counted } from "./format.js";
 import { Graph, symbol } from "./graph.js";
 import { address, nodeLink } from "./parts.js";
-import { eventFocus, noFocus, nodeFocus, topicFocus, wholeFocus } from "./scenes.js";
+import { eventFocus, loadFocus, noFocus, nodeFocus, topicFocus, wholeFocus } from "./scenes.js";
 
 /** @typedef {import("./scenes.js").Focus} Focus */
 
@@ -15,7 +16,8 @@ function legend() {
   const nodes = [["storage node", "storage", "up"], ["device", "device", "up"], ["program", "program", "up"], ["down", "", "down"]];
   return element("p", "legend faint",
     ...nodes.map(([text, kind, state]) => key(text, shape("g", `node ${kind} ${state}`, symbol({ kind, state }, 6)))),
-    ...["direct", "relayed", "forwarded", "repaired"].map((kind) => key(kind, shape("path", { class: `link ${kind}`, d: "M-11 0H11" }))));
+    key("cut node", shape("circle", { class: "ring", r: 6 })),
+    ...["direct", "relayed", "saturated", "forwarded", "repaired"].map((kind) => key(kind, shape("path", { class: `link ${kind}`, d: "M-11 0H11" }))));
 }
 
 /** @param {string} name @param {string} label */
@@ -32,6 +34,7 @@ function findNode(nodes, wanted) {
 export class TopologyView {
   title = "Topology";
   #graph = new Graph((node) => address("topology", "", { node }));
+  #findings = new Findings();
   #caption = element("p", { id: "caption", role: "status" });
   #node = field("node", "Node");
   #topic = field("topic", "Topic");
@@ -55,8 +58,10 @@ export class TopologyView {
       return button;
     });
     const tools = element("div", "tools", ...this.#forms(), element("a", { class: "button", href: address("topology", "", { all: "1" }) }, "All links"),
+      element("a", { class: "button", href: address("topology", "", { load: "1" }) }, "Load"),
       element("label", "button", "Open a file", file), this.#live, ...zooms);
-    this.root = element("div", "", element("h1", "", this.title), element("section", "card", tools, this.#caption, this.#graph.root, legend()));
+    this.root = element("div", "", element("h1", "", this.title), element("section", "card", tools, this.#caption, this.#graph.root, legend()),
+      this.#findings.root);
   }
 
   /** @param {Health} health @param {URLSearchParams} query */
@@ -67,10 +72,12 @@ export class TopologyView {
       this.#event.value = query.get("event") ?? "";
     }
     if (this.#file) return this.#showFile(this.#file.name, this.#file.survey);
-    const { nodes } = await get("nodes");
+    const [{ nodes }, links] = await Promise.all([get("nodes"), get("links")]);
     try {
       // The path of an event is traced once. Otherwise it would jump to each newer event.
-      if (!this.#focus || !query.has("event")) this.#focus = await this.#liveFocus(nodes, query.get("node") ?? health.surveyor.id);
+      if (!this.#focus || !query.has("event")) {
+        this.#focus = query.has("load") ? loadFocus(links) : await this.#liveFocus(nodes, query.get("node") ?? health.surveyor.id);
+      }
     } catch (error) {
       if (!(error instanceof Refusal)) {
         if (error instanceof Pending && !this.#focus) this.#show(nodes, noFocus("Asking the nodes…"));
@@ -78,7 +85,9 @@ export class TopologyView {
       }
       this.#focus = noFocus(error.message);
     }
-    return this.#file ? undefined : this.#show(nodes, this.#focus);
+    if (this.#file) return undefined;
+    this.#show(nodes, this.#focus, links.cut_nodes);
+    return this.#findings.refresh(health, links, nodes);
   }
 
   #forms() {
@@ -114,20 +123,22 @@ export class TopologyView {
     return nodeFocus(node, node.links, nodeLink(node));
   }
 
-  /** @param {GraphNode[]} nodes @param {Focus} focus */
-  #show(nodes, focus) {
+  /** @param {GraphNode[]} nodes @param {Focus} focus @param {Named[]} cutNodes */
+  #show(nodes, focus, cutNodes = []) {
     patch(this.#caption, ...focus.caption);
-    this.#graph.show({ nodes, ...focus });
+    this.#graph.show({ nodes, ...focus, cuts: new Set(cutNodes.map((node) => node.id)) });
+    this.#findings.showVerdicts(focus.verdicts, !this.#file);
   }
 
   /** @param {string} name @param {Survey} survey */
   #showFile(name, survey) {
-    const nodes = survey.peers.map((peer) => ({ ...peer, name: String(peer.name || peer.id.slice(0, 8)), site: "", kind: "device", state: "up" }));
+    const nodes = survey.peers.map((peer) => ({ ...peer, name: String(peer.name || peer.id.slice(0, 8)),
+      site: String(peer.site ?? ""), kind: peer.kind === "storage" ? "storage" : "device", state: "up" }));
     const wanted = this.#query.get("node"), node = wanted ? findNode(nodes, wanted) : undefined;
     const links = node?.links?.map((each) => ({ ...each, id: each.peer })) ?? [];
     const focus = node ? nodeFocus(node, links, node.name) :
       survey.event && !this.#query.has("all") ? { ...eventFocus(survey), springs: true } : wholeFocus(survey);
-    this.#show(nodes, { ...focus, caption: [`${name}: ${counted(nodes.length, "node")}. `, ...focus.caption] });
+    this.#show(nodes, { ...focus, caption: [`${name}: ${counted(nodes.length, "node")}. `, ...focus.caption] }, survey.cut_nodes);
   }
 
   /** @param {HTMLInputElement} input */

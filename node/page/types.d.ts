@@ -20,7 +20,7 @@ interface Problem {
   subjects: Subject[]; related: Subject[];
 }
 interface Health {
-  state: string; surveyed_us: number; surveyor: Named; problems: Problem[];
+  state: string; surveyed_us: number; surveyor: Named; problems: Problem[]; risks: Problem[];
   nodes: { up: number; down: number; silent: number };
 }
 
@@ -31,7 +31,18 @@ interface NodeRow extends Named {
   replicas: number; published_per_s: Figure; sent_bytes_per_s: Figure; store?: Store;
   leaves?: number; outbox?: OutboxTopic[];
 }
-interface NodeLink extends Named { neighbour: boolean; relayed: boolean; rtt_us: number }
+/** A file of an older release has none of these keys. */
+interface Load {
+  sent_bytes_per_s?: number; received_bytes_per_s?: number; backlog_bytes?: number; saturated?: boolean;
+  relays?: string[]; topics?: { topic: string; bytes_per_s: number }[];
+}
+interface BusyLink extends Load { from: Named; to: Named; relayed: boolean; rtt_us: number }
+interface Links { total: number; links: BusyLink[]; cut_nodes: Named[] }
+interface Change { time_us: number; kind: string; subjects: string[]; detail: string; observers: string[] }
+interface Verdict extends Named {
+  leaf: boolean; answered: boolean; subscription: string; count: number; verdict: string; detail: string; words: string;
+}
+interface NodeLink extends Named, Load { neighbour: boolean; relayed: boolean; rtt_us: number }
 interface NodeDetails extends NodeRow {
   tags: Record<string, unknown>; authority: string; key_prints: string[]; links: NodeLink[];
   stores: string[]; member_of: string[]; leaf_list?: Named[];
@@ -82,10 +93,13 @@ interface EventItem {
 type Item = EventItem | { t: "gap"; count: number; reason: string } | { t: "withheld"; topic: string };
 
 interface SurveyedPeer extends Named {
-  links?: { peer: string; active: boolean; mesh: boolean; relayed: boolean; rtt_us: number }[];
-  way?: string; fate?: string; keeps?: boolean; from?: string;
+  links?: ({ peer: string; active: boolean; mesh: boolean; relayed: boolean; rtt_us: number } & Load)[];
+  site?: string; kind?: string; way?: string; fate?: string; keeps?: boolean; from?: string;
 }
-interface Survey { peers: SurveyedPeer[]; topic?: string; event?: { publisher: string; seq: number }; detail?: string }
+interface Survey {
+  peers: SurveyedPeer[]; topic?: string; event?: { publisher: string; seq: number }; detail?: string;
+  subscribers?: Verdict[]; summary?: string; cut_nodes?: Named[];
+}
 
 interface Routes {
   health: Health;
@@ -99,6 +113,8 @@ interface Routes {
   clients: { clients: GatewayClient[] };
   messages: { complete: boolean; items: Item[] };
   tail: { next: number; skipped: number; items: Item[] };
+  links: Links;
+  timeline: { entries: Change[]; silent: Named[]; truncated: Named[] };
   topology: Survey;
   path: Survey;
 }
@@ -114,11 +130,19 @@ interface Column<Row> {
 
 interface Point { x: number; y: number }
 interface GraphNode extends Named { site: string; kind: string; state: string }
-interface GraphLink { from: string; to: string; kind: string; rtt_us?: number }
+interface GraphLink {
+  from: string; to: string; kind: string; rtt_us?: number;
+  /** The relays, in the order from `from` to `to`. */
+  via?: string[];
+  /** Bytes per second in the busier direction. */
+  rate?: number;
+}
 interface Scene {
   nodes: GraphNode[]; links: GraphLink[];
   /** The classes of the nodes that matter. If there are any, the other nodes are dimmed. */
   marks: Map<string, string>;
+  /** The ids of the cut nodes. */
+  cuts?: Set<string>;
   /** The links pull their nodes together. */
   springs: boolean;
 }

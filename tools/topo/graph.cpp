@@ -3,6 +3,7 @@
 
 #include "node/util/json_fields.hpp"
 #include "node/util/json_reader.hpp"
+#include "tools/topo/findings_reader.hpp"
 
 #include <algorithm>
 #include <array>
@@ -66,6 +67,7 @@ Result<Graph> read_graph(JsonReader& in) {
                    event.number("seq")};
   }
   for (const Json& entry : fields.list("peers", Json::value_t::object)) read_peer(entry, graph, problem);
+  graph.findings = read_findings(**document, problem);
   if (!problem.empty()) return Error{Errc::bad_config, in.name() + " is not a topology: " + problem};
   if (const auto more = in.next("a topology"); !more || *more) return in.error("text follows the topology");
   return graph;
@@ -143,6 +145,16 @@ void Graph::tell(const std::string& from, const std::string& other, const GraphL
   link.rtt_us = std::max(link.rtt_us, told.rtt_us);
 }
 
+std::map<std::string, std::string> names_in(const Graph& graph) {
+  std::map<std::string, std::string> names;
+  for (const auto& [id, peer] : graph.peers)
+    if (!peer.name.empty()) names[id] = peer.name;
+  for (const auto* list : {&graph.findings.leaves, &graph.findings.silent})
+    for (const NamedId& peer : *list) names.try_emplace(peer.id, peer.name);
+  for (const StatedVerdict& each : graph.findings.verdicts) names.try_emplace(each.peer.id, each.peer.name);
+  return names;
+}
+
 GraphStats measure(const Graph& graph) {
   GraphStats stats;
   stats.peers = graph.peers.size();
@@ -202,12 +214,19 @@ Difference compare(const Graph& before, const Graph& after) {
   for (const auto& [id, peer] : after.peers) {
     if (before.peers.count(id) == 0) difference.peers_come.push_back(id);
   }
-  for (const auto& [ends, link] : before.links) {
-    if (after.links.count(ends) == 0) difference.links_gone.push_back(ends);
-  }
-  for (const auto& [ends, link] : after.links) {
-    if (before.links.count(ends) == 0) difference.links_come.push_back(ends);
-  }
+  const auto add_links = [&](const Graph& with, const Graph& without, auto& changed) {
+    for (const auto& [ends, link] : with.links) {
+      if (without.links.contains(ends)) continue;
+      changed.push_back(ends);
+      if (!without.peers.contains(ends.first) || !without.peers.contains(ends.second) ||
+          !(link.active || link.mesh || link.finger))
+        difference.minor_links.insert(ends);
+    }
+  };
+  add_links(before, after, difference.links_gone);
+  add_links(after, before, difference.links_come);
+  difference.names = names_in(after);
+  difference.names.merge(names_in(before));
   return difference;
 }
 

@@ -4,6 +4,8 @@
 
 #include <boato/result.hpp>
 
+#include "tools/topo/findings.hpp"
+
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -46,6 +48,7 @@ struct Graph {
   std::map<std::pair<std::string, std::string>, GraphLink> links;  // smaller id first
 
   std::optional<GraphEvent> event;  // whose way the peers told; then links have their roles in its topic
+  Findings findings;
 
   // Errors: bad_config, with the line and the field.
   static Result<Graph> parse(std::string_view json);
@@ -63,11 +66,16 @@ struct GraphStats {
   double path_mean = 0, clustering = 0;
   std::int64_t rtt_p50_us = 0, rtt_max_us = 0;
 };
+// The names of peers, leaves and silent nodes, by id.
+[[nodiscard]] std::map<std::string, std::string> names_in(const Graph& graph);
 [[nodiscard]] GraphStats measure(const Graph& graph);
 
 struct Difference {
   std::vector<std::string> peers_gone, peers_come;
   std::vector<std::pair<std::string, std::string>> links_gone, links_come;
+  std::map<std::string, std::string> names;  // by id
+  // The links whose change follows from that of a peer, and those without a role, which a survey opens.
+  std::set<std::pair<std::string, std::string>> minor_links;
   [[nodiscard]] bool empty() const {
     return peers_gone.empty() && peers_come.empty() && links_gone.empty() && links_come.empty();
   }

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // boato-topo: draws and measures the overlay from what `boato topo json` has collected.
 //
-//   boato-topo show|dot|svg|stats|tree [--json] FILE     FILE '-': stdin; svg needs nothing installed
+//   boato-topo show|links|dot|svg|stats|tree [--json] FILE     FILE '-': stdin; svg needs nothing installed
 //   boato-topo tree --svg PICTURE FILE                   draws the way of the event, and prints it
 //   boato-topo diff [--json] BEFORE AFTER           exit 0: the same graph, 7: not
 #include "node/util/printable.hpp"
+#include "tools/topo/findings_text.hpp"
 #include "tools/topo/graph.hpp"
 #include "tools/topo/print.hpp"
 #include "tools/topo/svg.hpp"
@@ -63,11 +64,12 @@ int main(int argc, char** argv) {
     }
   }
   const std::string action = words.empty() ? "" : words.front();
-  const bool known = action == "show" || action == "dot" || action == "svg" || action == "stats" ||
-                     action == "tree" || action == "diff";
+  const bool known = action == "show" || action == "links" || action == "dot" || action == "svg" ||
+                     action == "stats" || action == "tree" || action == "diff";
   if (!known || words.size() != (action == "diff" ? 3U : 2U)) {
     return complain(
-        "usage: show|dot|svg|stats|tree FILE, or diff BEFORE AFTER; 'boato topo json' writes these files");
+        "usage: show|links|dot|svg|stats|tree FILE, or diff BEFORE AFTER; 'boato topo json' writes these "
+        "files");
   }
   std::vector<boato::Graph> graphs;
   for (std::size_t i = 1; i < words.size(); ++i) {
@@ -85,7 +87,8 @@ int main(int argc, char** argv) {
   if (action == "dot") text = boato::dot_text(graphs[0]);
   if (action == "svg") text = boato::svg_text(graphs[0]);
   if (action == "tree") text = boato::tree_text(graphs[0], json);
-  if (action == "stats") text = boato::stats_text(boato::measure(graphs[0]), json);
+  if (action == "stats") text = boato::stats_text(boato::measure(graphs[0]), json, graphs[0].findings);
+  if (action == "links") text = boato::links_text(graphs[0], json);
   if (action == "diff") {
     const boato::Difference difference = boato::compare(graphs[0], graphs[1]);
     text = boato::diff_text(difference, json);

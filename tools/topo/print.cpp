@@ -3,6 +3,7 @@
 
 #include "node/util/json.hpp"
 #include "node/util/printable.hpp"
+#include "tools/topo/findings_text.hpp"
 
 #include <cstdio>
 #include <map>
@@ -68,14 +69,17 @@ std::string summary(const Graph& graph, const Tree& tree) {
   const std::size_t have = tree.own + tree.tree + tree.repair;
   return "topic " + printable(graph.event->topic) + ", event " + std::to_string(graph.event->seq) + " of " +
          short_id(graph.event->publisher) + ": " + std::to_string(have) + " of " +
-         std::to_string(have + tree.without.size()) + " peers have it (" + std::to_string(tree.own) +
-         " own, " + std::to_string(tree.tree) + " tree, " + std::to_string(tree.repair) + " repair), depth " +
-         std::to_string(tree.depth) + ", mean " + number(tree.depth_mean);
+         std::to_string(have + tree.without.size() + tree.unanswered.size()) + " peers have it (" +
+         std::to_string(tree.own) + " own, " + std::to_string(tree.tree) + " tree, " +
+         std::to_string(tree.repair) + " repair)" +
+         (tree.unanswered.empty() ? "" : ", " + std::to_string(tree.unanswered.size()) + " did not answer") +
+         ", depth " + std::to_string(tree.depth) + ", mean " + number(tree.depth_mean);
 }
 
 std::string tree_text(const Graph& graph, bool json) {
   const Tree tree = grow(graph);
   const auto roles = roles_of(graph);
+  const GraphNames names{names_in(graph)};
   std::string text;
   if (json) {
     text = line_of(Json{{"t", "tree"},
@@ -87,6 +91,8 @@ std::string tree_text(const Graph& graph, bool json) {
                         {"tree", tree.tree},
                         {"repair", tree.repair},
                         {"missing", tree.without.size()},
+                        {"unanswered", tree.unanswered.size()},
+                        {"silent", findings_json(graph.findings)["silent"]},
                         {"depth", tree.depth},
                         {"depth_mean", tree.depth_mean}});
   } else {
@@ -94,7 +100,8 @@ std::string tree_text(const Graph& graph, bool json) {
   }
   const auto row = [&](const std::string& id, std::optional<std::size_t> depth) {
     const auto found = graph.peers.find(id);
-    const GraphPeer peer = found == graph.peers.end() ? GraphPeer{} : found->second;
+    GraphPeer peer = found == graph.peers.end() ? GraphPeer{} : found->second;
+    if (!peer.answered) peer.name = names(id);
     const auto at = roles.find(id);
     const Roles own = at == roles.end() ? Roles{} : at->second;
     const auto parent = graph.links.find(std::minmax(id, peer.from));
@@ -111,6 +118,8 @@ std::string tree_text(const Graph& graph, bool json) {
                 {"fingers", own.fingers},
                 {"relayed", relayed}};
       if (depth) line["depth"] = *depth;
+      line["answered"] = peer.answered;
+      if (graph.findings.has_verdicts) line.update(verdicts_json(graph.findings, id));
       text += line_of(line);
       return;
     }
@@ -130,7 +139,9 @@ std::string tree_text(const Graph& graph, bool json) {
   };
   others("received from a peer that is no longer linked:\n", tree.unlinked);
   others("peers without the event (events are cached for limits.cache_age_max):\n", tree.without);
-  return text;
+  others("subscribers that did not answer:\n", tree.unanswered);
+  others("subscribers outside the topic's members:\n", tree.outside);
+  return json ? text : text + verdicts_text(graph.findings);
 }
 
 std::string json_text(const Graph& graph) {
@@ -177,6 +188,7 @@ std::string show_text(const Graph& graph, bool json) {
   std::map<std::string, std::map<std::string, GraphLink>> links_of;
   for (const auto& [ends, link] : graph.links)
     links_of[ends.first][ends.second] = links_of[ends.second][ends.first] = link;
+  const GraphNames names{names_in(graph)};
   std::string text;
   for (const auto& [id, peer] : graph.peers) {
     Json around = Json::array();
@@ -184,8 +196,9 @@ std::string show_text(const Graph& graph, bool json) {
     for (const auto& [other, link] : links_of[id]) {
       around.push_back(
           Json{{"peer", other}, {"roles", roles(link)}, {"relayed", link.relayed}, {"rtt_us", link.rtt_us}});
+      around.back().update(load_keys(graph.findings, id, other));
       words += "    " + name_of(other, graph.peers.at(other)) + "  " + roles(link) +
-               (link.relayed ? " (relayed)\n" : "\n");
+               (link.relayed ? " (relayed)" : "") + load_words(graph.findings, names, id, other) + '\n';
     }
     if (json) {
       text += line_of(Json{{"t", "peer"},
@@ -202,6 +215,9 @@ std::string show_text(const Graph& graph, bool json) {
     text += peer.answered ? "  " + std::to_string(peer.topics) + " topics\n" : "  (did not answer)\n";
     text += words;
   }
+  for (const NamedId& node : json ? std::vector<NamedId>{} : graph.findings.silent)
+    if (!graph.peers.contains(node.id))
+      text += printable(node.name) + "  " + short_id(node.id) + "  -  (did not answer)\n";
   return text;
 }
 
@@ -227,29 +243,33 @@ std::string dot_text(const Graph& graph) {
   return text + "}\n";
 }
 
-std::string stats_text(const GraphStats& stats, bool json) {
+std::string stats_text(const GraphStats& stats, bool json, const Findings& findings) {
   if (json) {
-    return line_of(Json{{"t", "stats"},
-                        {"peers", stats.peers},
-                        {"answered", stats.answered},
-                        {"links", stats.links},
-                        {"active_links", stats.active},
-                        {"relayed_links", stats.relayed},
-                        {"one_sided_links", stats.one_sided},
-                        {"components", stats.components},
-                        {"largest_component", stats.largest},
-                        {"degree_min", stats.degree_min},
-                        {"degree_mean", stats.degree_mean},
-                        {"degree_max", stats.degree_max},
-                        {"diameter", stats.diameter},
-                        {"path_mean", stats.path_mean},
-                        {"clustering", stats.clustering},
-                        {"rtt_p50_us", stats.rtt_p50_us},
-                        {"rtt_max_us", stats.rtt_max_us}});
+    Json line{{"t", "stats"},
+              {"peers", stats.peers},
+              {"answered", stats.answered},
+              {"links", stats.links},
+              {"active_links", stats.active},
+              {"relayed_links", stats.relayed},
+              {"one_sided_links", stats.one_sided},
+              {"components", stats.components},
+              {"largest_component", stats.largest},
+              {"degree_min", stats.degree_min},
+              {"degree_mean", stats.degree_mean},
+              {"degree_max", stats.degree_max},
+              {"diameter", stats.diameter},
+              {"path_mean", stats.path_mean},
+              {"clustering", stats.clustering},
+              {"rtt_p50_us", stats.rtt_p50_us},
+              {"rtt_max_us", stats.rtt_max_us}};
+    line.update(findings_json(findings));
+    return line_of(line);
   }
   const auto row = [](const std::string& name, const std::string& value) {
     return name + std::string(20 - name.size(), ' ') + value + '\n';
   };
+  std::string further;
+  for (const auto& [name, value] : finding_rows(findings)) further += row(name, value);
   return row("peers", std::to_string(stats.peers) + " (" + std::to_string(stats.answered) + " answered)") +
          row("links", std::to_string(stats.links) + " (" + std::to_string(stats.active) + " active, " +
                           std::to_string(stats.one_sided) + " reported by one end only)") +
@@ -263,28 +283,8 @@ std::string stats_text(const GraphStats& stats, bool json) {
          row("clustering", number(stats.clustering)) +
          row("round trip", "median " + number(static_cast<double>(stats.rtt_p50_us) / 1000) +
                                " ms, longest " + number(static_cast<double>(stats.rtt_max_us) / 1000) +
-                               " ms");
-}
-
-std::string diff_text(const Difference& difference, bool json) {
-  std::string text;
-  const auto peers = [&](const char* sign, const char* change, const std::vector<std::string>& ids) {
-    for (const std::string& id : ids)
-      text += json ? line_of(Json{{"t", "peer"}, {"change", change}, {"id", id}})
-                   : sign + std::string{" peer "} + printable(id) + '\n';
-  };
-  const auto links = [&](const char* sign, const char* change,
-                         const std::vector<std::pair<std::string, std::string>>& ends) {
-    for (const auto& [a, b] : ends) {
-      text += json ? line_of(Json{{"t", "link"}, {"change", change}, {"ends", {a, b}}})
-                   : sign + std::string{" link "} + short_id(a) + " -- " + short_id(b) + '\n';
-    }
-  };
-  peers("-", "gone", difference.peers_gone);
-  peers("+", "come", difference.peers_come);
-  links("-", "gone", difference.links_gone);
-  links("+", "come", difference.links_come);
-  return text;
+                               " ms") +
+         further;
 }
 
 }  // namespace boato

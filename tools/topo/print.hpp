@@ -16,7 +16,7 @@ namespace boato {
 [[nodiscard]] std::string tree_text(const Graph& graph, bool json);
 [[nodiscard]] std::string show_text(const Graph& graph, bool json);
 [[nodiscard]] std::string dot_text(const Graph& graph);
-[[nodiscard]] std::string stats_text(const GraphStats& stats, bool json);
+[[nodiscard]] std::string stats_text(const GraphStats& stats, bool json, const Findings& findings = {});
 [[nodiscard]] std::string diff_text(const Difference& difference, bool json);
 
 }  // namespace boato

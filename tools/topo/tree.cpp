@@ -32,6 +32,13 @@ Tree grow(const Graph& graph) {
   }
   if (tree.rows.size() > 1)
     tree.depth_mean = static_cast<double>(sum) / static_cast<double>(tree.rows.size() - 1);
+  std::set<std::string> listed{graph.event->publisher};
+  for (const StatedVerdict& each : graph.findings.verdicts) {
+    const auto peer = graph.peers.find(each.peer.id);
+    const bool is_member = peer != graph.peers.end() && peer->second.way != Way::none;
+    if (!is_member && listed.insert(each.peer.id).second)
+      (each.answered ? tree.outside : tree.unanswered).push_back(each.peer.id);
+  }
   tree.unlinked.assign(open.begin(), open.end());
   return tree;
 }

@@ -4,6 +4,7 @@
 #include <boato/nodes.hpp>
 
 #include "node/format/item_json.hpp"
+#include "node/format/topology_json.hpp"
 #include "node/server/base/request_fields.hpp"
 
 #include <algorithm>
@@ -40,15 +41,18 @@ Result<std::vector<Json>> check_request_answers(const Peer& peer, const Json& re
       request.contains("within_us")
           ? Duration{static_cast<Duration::rep>(std::min(number_in(request, "within_us"), node_check_us_max))}
           : std::chrono::seconds{2};
-  const auto risks = check_node(peer, text_in(request, "check"), within);
-  if (!risks) return risks.error();
+  const auto check = check_stop(peer, text_in(request, "check"), within);
+  if (!check) return check.error();
   std::vector<Json> items;
-  for (const TopicAtRisk& risk : *risks)
+  for (const TopicAtRisk& risk : check->topics)
     items.push_back(Json{{"t", "at_risk"},
                          {"topic", risk.topic},
                          {"ready", risk.ready},
                          {"needed", risk.needed},
                          {"missing", risk.missing}});
+  if (!check->cut_off.empty())
+    items.push_back(
+        Json{{"t", "cut_off"}, {"nodes", to_json(check->cut_off)}, {"silent", to_json(check->silent)}});
   return items;
 }
 

@@ -59,15 +59,6 @@ Json node_problems(Hub& hub, const std::vector<TopicInfo>& topics) {
   return problems;
 }
 
-Result<EventTree> event_tree_of(Hub& hub, const std::string& topic, const std::string& publisher,
-                                Duration within) {
-  auto tree = hub.peer().event_tree(topic, publisher, within);
-  if (tree || publisher.empty()) return tree;
-  const auto named = hub.names().resolve(publisher);
-  if (!named && named.error().code == Errc::bad_name) return named.error();
-  return named ? hub.peer().event_tree(topic, to_text(*named), within) : tree;
-}
-
 Json log_json(const LogHistory::Line& line) {
   Json item{{"t", "log"}, {"number", line.number}};
   if (const Json fields = Json::parse(line.json, nullptr, false); fields.is_object()) item.update(fields);

@@ -14,9 +14,6 @@ namespace boato {
 [[nodiscard]] std::vector<Metric> node_metrics(Hub& hub);
 // What is wrong with the network, the quorums and the store. A severe problem makes the node unready.
 [[nodiscard]] Json node_problems(Hub& hub, const std::vector<TopicInfo>& topics);
-// Peer::event_tree, which also takes the publisher's name.
-[[nodiscard]] Result<EventTree> event_tree_of(Hub& hub, const std::string& topic,
-                                              const std::string& publisher, Duration within);
 [[nodiscard]] Json log_json(const LogHistory::Line& line);
 
 }  // namespace boato

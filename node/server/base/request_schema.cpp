@@ -181,6 +181,7 @@ const std::vector<Verb>& verbs() {
       {"peers"},
       {"topology", {{"within_us", micros}, {"topic"}, {"publisher"}}, {}, {{"publisher", "topic"}}},
       {"trace", {{"within_us", micros}, {"topic"}, {"event"}}},
+      {"timeline", {{"within_us", micros}, {"since_us", micros}}},
       {"metrics"},
       {"logs", {{"after", count}}},
       {"set", {{"attrs", object}}},

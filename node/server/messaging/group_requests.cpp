@@ -24,6 +24,12 @@ Json left_status(const std::string& name) {
   return to_json(status);
 }
 
+Json member_json(const NamedMember& member) {
+  Json attributes = Json::object();
+  for (const Attribute& each : member.attributes) attributes[std::string{each.name}] = to_json(each.value);
+  return Json{{"id", to_text(member.id)}, {"name", member.name}, {"attrs", std::move(attributes)}};
+}
+
 }  // namespace
 
 void GroupRequests::on_request(std::int64_t id, const Json& request) {
@@ -73,6 +79,7 @@ Result<void> GroupRequests::join(std::int64_t id, const std::string& name) {
   if (!membership) return membership.error();
   auto subscription = hub_.peer().subscribe(group_topic(name));
   if (!subscription) return subscription.error();
+  unread_.watch(*subscription, id);
   joins_.emplace(id, Join{name, std::move(*membership), std::move(*subscription)});
   return {};
 }
@@ -144,11 +151,16 @@ Result<void> GroupRequests::list_members(std::int64_t id, const std::string& nam
     if (members && *members == *before) break;
   }
   if (!members) return members.error();
-  for (const PeerId& member : *members)
-    send_(
-        id,
-        Json{{"t", "member"}, {"id", to_text(member)}, {"group", name}, {"self", member == hub_.peer().id()}},
-        false);
+  const auto described = group->describe_members();
+  if (!described) return described.error();
+  for (const NamedMember& member : *described) {
+    Json item{{"t", "member"},
+              {"id", to_text(member.id)},
+              {"group", name},
+              {"self", member.id == hub_.peer().id()}};
+    item.update(member_json(member));
+    send_(id, item, false);
+  }
   send_(id, {}, true);
   return {};
 }
@@ -159,6 +171,24 @@ bool GroupRequests::cancel(std::int64_t id) {
   return true;
 }
 
+// The client's messages wait meanwhile, so the names get little time.
+void GroupRequests::add_members(const std::string& name, const Status& status, Json& item) {
+  constexpr Duration names_within = std::chrono::milliseconds{300};
+  hub_.names().add_name(item, "peer", "peer_name");
+  if (status.kind != Status::Kind::ready && status.kind != Status::Kind::member_joined) return;
+  const auto group = hub_.peer().group(name);
+  const auto members = group ? group->describe_members(names_within) : group.error();
+  if (!members) return;
+  if (status.kind == Status::Kind::ready) item["members"] = Json::array();
+  for (const NamedMember& member : *members) {
+    if (status.kind == Status::Kind::ready && member.id != hub_.peer().id())
+      item["members"].push_back(member_json(member));
+    if (member.id != status.peer) continue;
+    item["peer_attrs"] = member_json(member)["attrs"];
+    if (!member.name.empty()) item["peer_name"] = member.name;
+  }
+}
+
 bool GroupRequests::pass_on(std::int64_t id, Join& join, bool has_room) {
   const bool left = join.membership->left();
   if (!left && !has_room) return false;
@@ -167,6 +197,7 @@ bool GroupRequests::pass_on(std::int64_t id, Join& join, bool has_room) {
     send_(id, to_json(items.error(), "error"), true);
     return true;
   }
+  unread_.add(id, *items);
   for (const Item& item : *items) {
     const auto* status = std::get_if<Status>(&item);
     const bool destroyed = status && status->kind == Status::Kind::closed;
@@ -174,6 +205,7 @@ bool GroupRequests::pass_on(std::int64_t id, Join& join, bool has_room) {
     if (const auto info = std::holds_alternative<Gap>(item) ? find_topic(hub_.peer(), group_topic(join.name))
                                                             : std::nullopt)
       json["reliability"] = to_json(info->contract)["reliability"];
+    if (status) add_members(join.name, *status, json);
     if (destroyed) join.membership->leave();
     send_(id, json, destroyed);
     if (destroyed) return true;

@@ -2,6 +2,7 @@
 // The `group` requests of one client of the control socket. docs/control.md describes them.
 #pragma once
 
+#include "node/host/api/unread_events.hpp"
 #include "node/server/base/send_answer.hpp"
 #include "node/server/hub/hub.hpp"
 
@@ -16,7 +17,8 @@ namespace boato {
 
 class GroupRequests {
  public:
-  GroupRequests(Hub& hub, SendAnswer send) : hub_{hub}, send_{std::move(send)} {}
+  GroupRequests(Hub& hub, SendAnswer send, UnreadEvents& unread)
+      : hub_{hub}, send_{std::move(send)}, unread_{unread} {}
 
   void on_request(std::int64_t id, const Json& request);
   // Ends the `join` with this id. False: there is none.
@@ -49,9 +51,12 @@ class GroupRequests {
   // These return true when the request has had its last answer.
   bool pass_on(std::int64_t id, Join& join, bool has_room);
   bool try_receive(const Receive& receive);
+  // `ready` gets the earlier members, and `member_joined` the new one's name and attributes.
+  void add_members(const std::string& name, const Status& status, Json& item);
 
   Hub& hub_;
   SendAnswer send_;
+  UnreadEvents& unread_;
   std::map<std::int64_t, Join> joins_;
   std::vector<Receive> receives_;
 };

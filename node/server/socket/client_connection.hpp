@@ -20,7 +20,7 @@ inline constexpr std::size_t request_bytes_max = std::size_t{1}
 class ClientConnection {
  public:
   ClientConnection(FileHandle socket, Hub& hub)
-      : socket_{std::move(socket)}, session_{hub, !same_user_or_root(socket_.get())} {}
+      : socket_{std::move(socket)}, session_{hub, !same_user_or_root(socket_.get()), socket_.get()} {}
 
   // Reads, handles and answers what it can. False: the connection has ended.
   [[nodiscard]] bool step();

@@ -11,6 +11,7 @@
 #include "node/server/admin/listing_requests.hpp"
 #include "node/server/admin/node_requests.hpp"
 #include "node/server/admin/node_status.hpp"
+#include "node/server/admin/topology_requests.hpp"
 #include "node/server/base/request_fields.hpp"
 #include "node/server/base/request_schema.hpp"
 #include "node/server/base/topic_lookup.hpp"
@@ -39,12 +40,17 @@ Error out_of_descriptors() {
 
 }  // namespace
 
-Session::Session(Hub& hub, bool foreign)
-    : hub_{hub}, foreign_{foreign}, mailbox_{std::make_shared<Mailbox>()}, parts_{hub.payload_max()} {
+Session::Session(Hub& hub, bool foreign, int socket)
+    : hub_{hub},
+      foreign_{foreign},
+      unread_{std::make_shared<UnreadEvents>(socket)},
+      mailbox_{std::make_shared<Mailbox>()},
+      parts_{hub.payload_max()} {
   mailbox_->wake = FileHandle{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
 }
 
 Session::~Session() {
+  unread_->close();
   for (auto& [id, subscribed] : subscriptions_) hub_.remove_subscription(subscribed.token);
 }
 
@@ -100,11 +106,14 @@ void Session::on_request(Id id, const Json& request) {
         verb == "access" ? administer_access(hub_, request) : answer_health_request(hub_, request);
     return item ? answer(id, *item, true) : refuse(id, item.error());
   }
-  if (verb == "nodes" || verb == "outbox" || verb == "read" || verb == "bounds") {
-    const auto items = verb == "nodes"    ? answer_nodes_request(hub_, request)
-                       : verb == "outbox" ? answer_outbox_request(hub_, request)
-                                          : answer_log_request(hub_.peer(), request);
+  if (verb == "nodes" || verb == "outbox" || verb == "read" || verb == "bounds" ||
+      is_topology_request(verb)) {
+    const auto items = verb == "nodes"             ? answer_nodes_request(hub_, request)
+                       : verb == "outbox"          ? answer_outbox_request(hub_, request)
+                       : is_topology_request(verb) ? answer_topology_request(hub_, request)
+                                                   : answer_log_request(hub_.peer(), request);
     if (!items) return refuse(id, items.error());
+    if (verb == "topology" || verb == "timeline") return answer(id, items->front(), true);
     for (const Json& item : *items) answer(id, item, false);
     return answer_done(id);
   }
@@ -114,33 +123,6 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "topics") {
     for (const TopicInfo& info : hub_.peer().topics()) answer(id, to_json(info), false);
     return answer_done(id);
-  }
-  if (verb == "peers") {
-    for (const Topology::Link& link : hub_.peer().topology().links) {
-      answer(id,
-             Json{{"t", "peer"},
-                  {"id", to_text(link.peer)},
-                  {"name", link.name.empty() ? hub_.names().name_of(link.peer) : link.name},
-                  {"active", link.active},
-                  {"mesh", link.mesh},
-                  {"finger", link.finger},
-                  {"relayed", link.relayed},
-                  {"rtt_us", link.rtt.count()},
-                  {"addresses", link.addresses}},
-             false);
-    }
-    return answer_done(id);
-  }
-  if (verb == "topology") {
-    const Duration within{
-        static_cast<std::int64_t>(std::min<std::uint64_t>(number_in(request, "within_us"), 60'000'000))};
-    if (const std::string topic = text_in(request, "topic"); !topic.empty()) {
-      const auto tree = event_tree_of(hub_, topic, text_in(request, "publisher"), within);
-      return tree ? answer(id, to_json(*tree), true) : refuse(id, tree.error());
-    }
-    Json peers = Json::array();
-    for (const Topology& view : hub_.names().survey(within)) peers.push_back(to_json(view));
-    return answer(id, Json{{"t", "topology"}, {"peers", std::move(peers)}}, true);
   }
   if (verb == "metrics") {
     for (const Metric& metric : node_metrics(hub_)) answer(id, to_json(metric), false);
@@ -162,7 +144,6 @@ void Session::on_request(Id id, const Json& request) {
     return hub_.owner().end();
   }
   if (verb == "set") return on_set(id, request);
-  if (verb == "trace") return on_trace(id, request);
 }
 
 void Session::on_subscription_request(Id id, const Json& request) {
@@ -204,18 +185,6 @@ void Session::on_set(Id id, const Json& request) {
   if (!attributes) return refuse(id, attributes.error());
   for (const Attribute& attribute : attributes->list)
     if (const auto set = hub_.peer().set_attribute(attribute); !set) return refuse(id, set.error());
-  answer_done(id);
-}
-
-void Session::on_trace(Id id, const Json& request) {
-  const auto event = parse_event_id(text_in(request, "event"));
-  if (!event)
-    return refuse(id, Error{Errc::bad_config, "'event' must be an event id (PEER:INCARNATION:SEQ)"});
-  const Duration within{
-      static_cast<std::int64_t>(std::min<std::uint64_t>(number_in(request, "within_us"), 60'000'000))};
-  const auto found = hub_.peer().trace(text_in(request, "topic"), *event, within);
-  if (!found) return refuse(id, found.error());
-  for (const Topology& view : found->peers) answer(id, trace_json(view), false);
   answer_done(id);
 }
 
@@ -294,6 +263,7 @@ void Session::on_sub(Id id, const Json& request) {
   auto subscription = hub_.peer().subscribe(pattern, options);
   if (!subscription) return refuse(id, subscription.error());
   if (!readable_.add(subscription->poll_fd(), id)) return refuse(id, out_of_descriptors());
+  unread_->watch(*subscription, id);
   const bool wildcard = pattern.find_first_of("+#") != std::string::npos && options.durable.empty() &&
                         options.from.kind() == Start::Kind::now && options.group.empty();
   subscriptions_.emplace(id, Subscribed{std::move(*subscription), pattern, hub_.add_subscription(pattern)});
@@ -452,8 +422,9 @@ void Session::turn() {
     answer(id, to_json(ready), false);
     return true;
   });
-  if (!takes_events()) return;
-  for (const Id id : readable_.ready()) poll_subscription(id);
+  if (takes_events())
+    for (const Id id : readable_.ready()) poll_subscription(id);
+  unread_->on_output(output_.size());
 }
 
 void Session::poll_subscription(Id id) {
@@ -467,6 +438,7 @@ void Session::poll_subscription(Id id) {
       refuse(id, items.error());
       return end_subscription(id);
     }
+    unread_->add(id, *items);
     const auto is_event = [](const Item& item) { return std::holds_alternative<Event>(item); };
     for (const Item& item : *items)
       if (const auto* event = std::get_if<Event>(&item); event && subscribed.uncommitted)
@@ -484,6 +456,7 @@ void Session::poll_subscription(Id id) {
 
 void Session::on_sent(std::size_t bytes) {
   output_.erase(0, bytes);
+  unread_->on_sent(bytes);
   if (output_.empty() && output_.capacity() > 4 * ReadShare::bytes_least) output_.shrink_to_fit();
   output_share_.hold(output_.empty() ? 0 : output_.capacity());
 }

@@ -8,6 +8,7 @@
 #include <boato/peer.hpp>
 
 #include "node/host/api/read_share.hpp"
+#include "node/host/api/unread_events.hpp"
 #include "node/server/admin/transfer_requests.hpp"
 #include "node/server/base/mailbox.hpp"
 #include "node/server/base/ready_set.hpp"
@@ -42,7 +43,8 @@ class Session {
                                                   << 20;  // then nothing more is taken in or handed out
 
   // `foreign`: the client belongs to another user, who must not reach the node's files.
-  explicit Session(Hub& hub, bool foreign = false);
+  // `socket` only serves to find out which events the client has read.
+  explicit Session(Hub& hub, bool foreign = false, int socket = -1);
   ~Session();
   Session(const Session&) = delete;
   Session& operator=(const Session&) = delete;
@@ -96,7 +98,6 @@ class Session {
   [[nodiscard]] SendAnswer sender() const;
   void on_request(Id id, const Json& request);
   void on_set(Id id, const Json& request);
-  void on_trace(Id id, const Json& request);
   void on_pub(Id id, const Json& request, const Result<void>& checked);
   void stage(Id id, const Json& request, Result<std::string> payload);
   void on_sub(Id id, const Json& request);
@@ -114,6 +115,7 @@ class Session {
 
   Hub& hub_;
   const bool foreign_;
+  const std::shared_ptr<UnreadEvents> unread_;
   std::shared_ptr<Mailbox> mailbox_;
   std::string output_;
   ReadShare output_share_ = make_read_share(hub_.peer());
@@ -127,7 +129,7 @@ class Session {
   std::set<Id> unready_;  // wildcards that have not been told `ready` as a whole
   ReadySet readable_;     // the subscriptions that are not paused
   std::vector<Waiting> waiting_;
-  GroupRequests groups_{hub_, sender()};
+  GroupRequests groups_{hub_, sender(), *unread_};
   ReplyRequests replies_{hub_, sender()};
   TransferRequests transfers_{hub_.peer(), sender()};
 };
