@@ -32,6 +32,7 @@ if(BOATO_BUILD_TESTS)
     link/flows_test.cpp
     link/handshake_test.cpp
     link/interleaving_test.cpp
+    link/link_load_test.cpp
     link/noise_test.cpp
     link/records_test.cpp
     link/transfer_meter_test.cpp
@@ -286,8 +287,11 @@ if(BOATO_BUILD_TESTS)
     host/strangers_test.cpp
     host/subscription_test.cpp
     host/tick_pace_test.cpp
+    host/timeline_test.cpp
     host/topic_test.cpp
+    host/trace_test.cpp
     host/units_test.cpp
+    host/weak_points_test.cpp
     LINK boato_host PkgConfig::uv
   )
   if(TARGET boato_host)
@@ -438,12 +442,14 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(powercut netns powercut/run.py --events 30000 --cuts 3 --cut power --lose)
     boato_script_test(slow netns netns64/slow.py --pairs 1 --seconds 3)
     set_tests_properties(netns.storm netns.order netns.slow PROPERTIES SKIP_RETURN_CODE 77)
+    boato_script_test(topology cli cli/topology.py)
     boato_network_test(addresses)
     boato_network_test(direct)
     boato_network_test(distance)
     boato_network_test(leaves)
     boato_network_test(relayed)
     boato_network_test(thin)
+    boato_network_test(topology)
   endif()
   if(TARGET boato_node AND TARGET boato_c)
     boato_script_test(embed cli embed/run.py)

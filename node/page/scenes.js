@@ -62,6 +62,7 @@ export function eventFocus({ peers: surveyed, event, topic, detail, subscribers,
   });
   const by = (/** @type {string} */ way) => count(peers.filter((peer) => peer.way === way).length);
   const publisher = peers.find((peer) => peer.id === event.publisher)?.name ?? event.publisher.slice(0, 8);
+  const unanswered = subscribers?.filter((each) => !each.answered).length ?? 0;
   const marks = new Map(peers.flatMap(({ id, way = "" }) => (MARK_OF_WAY.has(way) ? [[id, MARK_OF_WAY.get(way) ?? ""]] : [])));
   for (const { id, verdict } of subscribers ?? []) if (!HARMLESS_VERDICTS.includes(verdict)) marks.set(id, "missing");
   return {
@@ -73,7 +74,8 @@ export function eventFocus({ peers: surveyed, event, topic, detail, subscribers,
     marks,
     verdicts: subscribers,
     springs: false,
-    caption: [`Event ${event.seq} of ${publisher} in ${topic}: forwarded to ${by("tree")}, repaired at ${by("repair")}, missing at ${by("missing")}.`,
+    caption: [`Event ${event.seq} of ${publisher} in ${topic}: forwarded to ${by("tree")}, repaired at ${by("repair")}, missing at ${by("missing")}`,
+      unanswered > 0 ? `, no answer from ${count(unanswered)}.` : ".",
       by("stored") !== "0" && ` Stored at ${by("stored")}, where its path is no longer known.`,
       by("passed") !== "0" && ` ${by("passed")} did not ask for it, or no longer hold it.`, summary && ` ${summary}`],
   };

@@ -19,13 +19,25 @@ class Browser:
         self.driver = webdriver.Chrome(service=Service("/usr/bin/chromedriver", lab.port()), options=options)
         lab.resources.callback(self.driver.quit)
 
-    def open(self, node, view="", login=""):
-        """Loads the page anew, so that it knows nothing from before."""
+    def open(self, node, view="", login="", address=None):
+        """Loads the page anew, so that it knows nothing from before. `address` is that of a proxy."""
         self.driver.get("about:blank")
-        self.driver.get(f"http://{login and login + '@'}{node.http_address()}/#/{view}")
+        self.driver.get(f"http://{login and login + '@'}{address or node.http_address()}/#/{view}")
+
+    def save(self, path):
+        """Takes a picture of the whole page."""
+        self.driver.set_window_size(1300, 900)
+        self.driver.execute_script("""const graph = document.querySelector("#graph");
+                                      if (graph) graph.style.height = `${graph.clientHeight}px`;""")
+        self.driver.set_window_size(1300, self.driver.execute_script("return document.body.scrollHeight") + 150)
+        self.driver.save_screenshot(path)
+        self.driver.set_window_size(1300, 900)
+
+    def find_all(self, selector):
+        return self.driver.find_elements(By.CSS_SELECTOR, selector)
 
     def find(self, selector):
-        return until(lambda: self.driver.find_elements(By.CSS_SELECTOR, selector), f"the page has {selector}")[0]
+        return until(lambda: self.find_all(selector), f"the page has {selector}")[0]
 
     def press(self, text):
         """Clicks the link or the button with this text."""

@@ -368,7 +368,7 @@ class PubSub(LabTest):
         until(lambda: fates() in [{"a": "none", "b": "delivered", "c": c} for c in ("others", "passed")], "what became of it")
         text = self.at("a", "trace", "news", receipt["id"]).text
         self.assertRegex(text, r"(?m)^a +published it +has no subscriber now$")
-        self.assertRegex(text, r"(?m)^b +from a +delivered$")
+        self.assertRegex(text, r"(?m)^b +from a +news +consumed$")
         self.need_exit(self.at("a", "trace", "nothing", receipt["id"]), 5, "there is no topic nothing")
         self.need_exit(self.at("a", "trace", "news", receipt["id"] + "0"), 5, "no peer knows this event")
         self.need_exit(self.at("a", "trace", "news", "17"), 2, "PEER:INCARNATION:SEQ")

@@ -5,6 +5,7 @@ Every device and rule lives in an unnamed network namespace, so the network of t
 A namespace ends with its processes. A user other than root gets a user namespace first.
 """
 import contextlib
+import ctypes
 import itertools
 import json
 import os
@@ -39,6 +40,12 @@ class Namespace:
         if done.returncode != 0:
             raise OSError(f"{script}: {done.stderr.strip()}")
         return done.stdout
+
+    def move_thread_in(self):
+        """The calling thread's later sockets belong to this namespace."""
+        with open(f"/proc/{self.holder.pid}/ns/net", "rb") as file:
+            if ctypes.CDLL(None, use_errno=True).setns(file.fileno(), 0) != 0:
+                raise OSError(ctypes.get_errno(), "setns failed")
 
     def nft(self, rules):
         self.sh(f"nft -f - <<'END'\n{rules}\nEND")

@@ -22,7 +22,11 @@ class Proxy:
         self._resets = collections.deque()
 
     def forward_to(self, node):
-        thread = threading.Thread(target=self._run, args=(int(node.address.split(":")[1]),), daemon=True)
+        self.forward_to_port(int(node.address.split(":")[1]))
+
+    def forward_to_port(self, port, namespace=None):
+        """With a namespace, the port is on that namespace's loopback device."""
+        thread = threading.Thread(target=self._run, args=(port, namespace), daemon=True)
         thread.start()
         self._lab.resources.callback(thread.join)
         self._lab.resources.callback(setattr, self, "_closed", True)
@@ -32,7 +36,9 @@ class Proxy:
         self._resets.append(future := concurrent.futures.Future())
         return future.result(PATIENCE)
 
-    def _run(self, port):
+    def _run(self, port, namespace):
+        if namespace:
+            namespace.move_thread_in()
         while not self._closed:
             for end in select.select([self._listener, *self._routes], [], [], 0.005)[0]:
                 if end is self._listener:

@@ -217,14 +217,14 @@ void ChangeWatch::follow_leaders(Time now) {
   for (const auto& [tag, leadership] : signs_.sequencers) {
     const TopicRecord* record = core_.directory().find(tag);
     if (!record || !leadership.leader || !is_users_topic(record->name)) continue;
-    const auto [epoch, is_new] = epochs_.try_emplace(tag);
-    if (std::exchange(epoch->second, leadership.epoch) == leadership.epoch || is_new) continue;
+    const VitalSigns::Leadership before = std::exchange(leaders_[tag], leadership);
+    if (!before.leader || before.epoch == leadership.epoch || before.leader == leadership.leader) continue;
     add(now,
         {0, ChangeArea::topics, "leader", "leader " + record->name + ' ' + std::to_string(leadership.epoch),
          record->name, "elected " + parts_.names.label(*leadership.leader)});
   }
-  if (epochs_.size() > core_.directory().size())
-    std::erase_if(epochs_, [&](const auto& entry) { return !core_.directory().find(entry.first); });
+  if (leaders_.size() > core_.directory().size())
+    std::erase_if(leaders_, [&](const auto& entry) { return !core_.directory().find(entry.first); });
 }
 
 void ChangeWatch::follow_store(Time now) {

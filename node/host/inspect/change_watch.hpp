@@ -70,7 +70,7 @@ class ChangeWatch {
   std::map<PeerId, Saturation> saturated_;
   std::map<TopicTag, std::vector<PeerId>> replicas_;  // of the topics that this node replicates
   VitalSigns signs_;
-  std::map<TopicTag, std::uint64_t> epochs_;
+  std::map<TopicTag, VitalSigns::Leadership> leaders_;
   std::string store_problem_;
   std::map<std::string, NotedProblem> problems_;  // the open ones
   std::set<std::string> surveyed_;                // those of them that a survey must end

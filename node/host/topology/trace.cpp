@@ -45,7 +45,8 @@ Result<EventTree> Peer::trace(std::string_view topic, const EventId& event, Dura
                  "there is no topic " + tree.topic + "; run 'boato topic ls' to list the topics"};
   const report::TraceQuestion question{tree.topic, traced->carrier, event.publisher, event.incarnation,
                                        event.seq};
-  auto questions = roll.to_all({.to_leaves = leaf_time(within), .trace = question});
+  auto questions =
+      roll.to_all({.leaves = true, .to_leaves = leaf_time(within), .trace = question, .links = true});
   choose_witnesses(roll, event.publisher, questions);
   Reports reports = collect_reports(*this, std::move(questions), roll.within);
   const auto lacks_right = [&](const PeerId& id) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/topology/trace_assembly.hpp"
 
+#include "node/host/topology/mapping.hpp"
 #include "node/util/rounded_text.hpp"
 
 #include <algorithm>
@@ -16,9 +17,14 @@ class TraceAssembly {
       nodes_[node.id] = &node;
       names_[node.id] = node.name;
     }
+    const OverlayMap map = assemble_map(answers.roll, answers.reports);
+    for (const MapPeer& peer : map.peers)
+      for (const MapLink& link : peer.links)
+        for (const PeerId& delayed : link.delayed) bottlenecks_[delayed] = {peer.id, link.peer};
   }
 
   void run() {
+    for (const Topology& view : answers_.roll.views) names_[view.id] = view.name;
     for (const Topology& view : answers_.roll.views) add_peer(view);
     for (const auto& [id, node] : answers_.reports.by_peer)
       for (const report::LeafReport& leaf : node.of_leaves) add_leaf(id, leaf);
@@ -42,12 +48,16 @@ class TraceAssembly {
 
   void add_verdict(const PeerId& id, bool is_leaf, std::string subscription, std::uint64_t count,
                    Judgement judgement) {
+    const bool may_be_late = judgement.kind == SubscriberVerdict::Kind::held_back ||
+                             (judgement.kind == SubscriberVerdict::Kind::unknown && !answered_.contains(id));
+    if (const auto link = bottlenecks_.find(id); may_be_late && link != bottlenecks_.end())
+      judgement.detail += "; it is behind the saturated link " + named(link->second.first).name + " -> " +
+                          named(link->second.second).name;
     tree_.subscribers.push_back({named(id), is_leaf, answered_.contains(id), std::move(subscription), count,
                                  judgement.kind, std::move(judgement.detail)});
   }
 
   void add_peer(const Topology& view) {
-    names_[view.id] = view.name;
     answered_.insert(view.id);
     if (view.way != Topology::Way::none) tree_.peers.push_back(view);
     const auto node = answers_.reports.by_peer.find(view.id);
@@ -115,7 +125,8 @@ class TraceAssembly {
       const Duration absent{
           static_cast<Duration::rep>(std::min<std::uint64_t>(subscriber.absent_us, INT64_MAX))};
       Judgement judgement{SubscriberVerdict::Kind::unknown, "the peer did not answer"};
-      if (absent > Duration{0}) judgement.detail += ", and has been unreachable for " + span_text(absent);
+      if (absent > Duration{0})
+        judgement.detail += ", and the topic's members gave it up " + span_text(absent) + " ago";
       if (const std::string cause = answers_.lacks_right(id); !cause.empty())
         judgement = {SubscriberVerdict::Kind::no_right, cause};
       add_verdict(id, subscriber.is_leaf, {}, 1, std::move(judgement));
@@ -133,6 +144,7 @@ class TraceAssembly {
   EventTree& tree_;
   std::map<PeerId, const NodeInfo*> nodes_;
   std::map<PeerId, std::string> names_;
+  std::map<PeerId, std::pair<PeerId, PeerId>> bottlenecks_;  // a saturated link before each subscriber
   std::set<PeerId> answered_, unheard_;
   std::map<PeerId, report::KnownSubscriber> known_;
   std::set<std::string> running_;  // the names of cursors

@@ -26,7 +26,7 @@ std::string loss_words(const std::string& reason) {
 }
 
 std::optional<Judgement> judge_by_place(const TracedSubscription& s) {
-  const std::string behind = s.ahead == 0 ? "" : ", behind " + std::to_string(s.ahead) + " others";
+  const std::string behind = s.ahead == 0 ? "" : ", at position " + std::to_string(s.ahead + 1);
   switch (s.place) {
     case EventPlace::delivered: return Judgement{VerdictKind::consumed, {}};
     case EventPlace::in_handler:
@@ -71,7 +71,7 @@ bool may_be_excluded(const TracedSubscription& s, const report::Trace& peer, con
 }
 
 Judgement judge_absence(const TracedEvent& event) {
-  if (event.is_reliable) return {VerdictKind::held_back, "not received yet; the peer waits for it"};
+  if (event.is_reliable) return {VerdictKind::held_back, "not received yet"};
   return {VerdictKind::lost, "not received, and an unreliable topic repairs nothing"};
 }
 

@@ -1,0 +1,1 @@
+../cli/browser.py
