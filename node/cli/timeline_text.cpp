@@ -12,7 +12,7 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t subjects_per_row = 6;
+constexpr std::size_t subjects_per_row = 5, rows_per_entry = 8;
 
 std::string names_in(const Json& timeline, const char* key) {
   std::vector<std::string> names;
@@ -33,10 +33,13 @@ std::string timeline_text(const Json& timeline) {
       detail += " from " + some_names(entry.value("observers", std::vector<std::string>{}), 3);
     std::ranges::replace(time, 'T', ' ');
     std::ranges::replace(kind, '_', ' ');
-    rows.push_back(
-        {time, printable(kind),
-         printable(some_names(entry.value("subjects", std::vector<std::string>{}), subjects_per_row)),
-         printable(detail)});
+    const auto subjects = entry.value("subjects", std::vector<std::string>{});
+    for (std::size_t row = 0; row < rows_per_entry && row * subjects_per_row < subjects.size(); ++row) {
+      auto part = std::span{subjects}.subspan(row * subjects_per_row);
+      if (row + 1 < rows_per_entry) part = part.first(std::min(part.size(), subjects_per_row));
+      rows.push_back(
+          {time, printable(kind), printable(some_names(part, subjects_per_row)), printable(detail)});
+    }
   }
   std::string text = rows.size() > 1 ? table(rows) : "No changes are known in this period.\n";
   if (const std::string silent = names_in(timeline, "silent"); !silent.empty())

@@ -28,11 +28,11 @@ std::string identity_of(const Problem& problem) {
   return std::string{problem.kind}.append("\n").append(subject.type).append("\n").append(subject.key);
 }
 
-// The timeline has its own entries for nodes that are down.
+// The timeline has its own entries for nodes that are down. The end of a silence would read like a recovery.
 std::vector<NotedProblem> noted(const std::vector<Problem>& problems) {
   std::vector<NotedProblem> list;
   for (const Problem& problem : problems)
-    if (problem.kind != "node_down" && problem.kind != "site_down")
+    if (problem.kind != "node_down" && problem.kind != "site_down" && problem.kind != "node_silent")
       for (const Subject& subject : problem.subjects)
         list.push_back({problem_key(problem.kind, subject.key), subject.name, std::string{problem.title},
                         problem.cause});

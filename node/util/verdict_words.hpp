@@ -45,7 +45,7 @@ inline constexpr std::array<std::pair<std::string_view, std::string_view>, 8> ve
 }
 
 // "a, b, c and 12 more"
-[[nodiscard]] inline std::string some_names(std::span<const std::string> names, std::size_t listed_max = 10) {
+[[nodiscard]] inline std::string some_names(std::span<const std::string> names, std::size_t listed_max = 20) {
   const std::size_t listed = std::min(names.size(), listed_max);
   return join_texts(names.first(listed), ", ") +
          (listed < names.size() ? " and " + std::to_string(names.size() - listed) + " more" : "");

@@ -83,7 +83,7 @@ std::size_t FairQueue::next_lane(std::size_t room) {
   }
 }
 
-FairQueue::Record FairQueue::take(std::span<std::byte> room, std::size_t record_max) {
+FairQueue::Record FairQueue::take(std::span<std::byte> room, std::size_t record_max, LinkLoad* load) {
   Record record{0, next_lane(room.size())};
   // While all lanes are busy, no long frame begins behind another. The next topic then gets the lane.
   if (std::cmp_equal(std::countr_one(busy_lanes_), whole_frames_lane))
@@ -93,7 +93,9 @@ FairQueue::Record FairQueue::take(std::span<std::byte> room, std::size_t record_
     const auto at = turns_.take_front();
     auto& [queue, lane] = at->second;
     const std::size_t before = queue.bytes();
-    record.bytes += queue.take(room.subspan(record.bytes), record_max, record.frames);
+    const std::size_t taken = queue.take(room.subspan(record.bytes), record_max, record.frames);
+    record.bytes += taken;
+    if (load) load->on_frame(at->first, taken);
     bytes_ -= before - queue.bytes();
     if (!queue.empty()) {
       lane = record.lane;

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "overlay/base/topic_mask.hpp"
+#include "overlay/link/link_load.hpp"
 #include "overlay/link/send_queue.hpp"
 
 #include <map>
@@ -37,7 +38,7 @@ class FairQueue {
   [[nodiscard]] bool first_fits(std::size_t room) const {
     return turns_.front()->second.queue.first_fits(room);
   }
-  Record take(std::span<std::byte> room, std::size_t record_max);
+  Record take(std::span<std::byte> room, std::size_t record_max, LinkLoad* load = nullptr);
 
   void trim();
 

@@ -235,7 +235,8 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
   }
   if (flow != Flow::control) meter_.on_sent(topic);
   load_.set_time(now);
-  load_.on_frame(topic, size);
+  // A topic with its own share counts when its bytes leave, which on a full link is much later.
+  if (share == TopicTag{}) load_.on_frame(topic, size);
   queue.push(share, envelope, std::move(body), stamp);
   return result;
 }
@@ -295,7 +296,7 @@ std::size_t Link::fill(std::span<std::byte> out) {
     if (used > 0 && room < record_data_bytes_max && !queue.first_fits(room))
       break;  // a whole record next time
     std::byte* record = out.data() + used;
-    const auto [n, lane, through] = queue.take(out.subspan(used + 3, room), record_data_bytes_max);
+    const auto [n, lane, through] = queue.take(out.subspan(used + 3, room), record_data_bytes_max, &load_);
     record[2] = static_cast<std::byte>(lane * kinds_per_lane + index(*flow));
     used += tx_.seal(record, 1 + n);
     turns_.charge(*flow, n);

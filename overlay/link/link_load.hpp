@@ -17,7 +17,7 @@ class LinkLoad {
   void set_time(Time now) { now_ = std::max(now_, now); }
   void on_sent(std::size_t wire_bytes) { sent_.add(now_, wire_bytes); }
   void on_received(std::size_t wire_bytes) { received_.add(now_, wire_bytes); }
-  // A frame in either direction.
+  // A frame, or a part of one, in either direction.
   void on_frame(TopicTag topic, std::size_t bytes);
 
   [[nodiscard]] double sent_per_second(Time now) const { return sent_.per_second(now); }

@@ -79,10 +79,9 @@ class Sites(NetworkTest):
         self.assertEqual(names(risk["subjects"] + risk["related"]), ["mill-gate", "mill-1", "mill-2"])
         self.look("topology?node=mill-1", "#risks", "Cut node: mill-gate")
         self.assertEqual(self.page.texts(".node:has(.ring)"), ["mill-gate: device, up"])
-        # Each relayed link has two legs, because it passes the gateway.
-        relayed = "".join(path.get_attribute("d") or "" for path in self.page.find_all("#graph .link.relayed"))
-        self.assertEqual(relayed.count("L"), 2 * relayed.count("M"))
-        self.assertIn("M", relayed)
+        gate = self.page.find(".node:has(.ring)").get_attribute("transform")[len("translate("):-1]
+        drawn = "".join(path.get_attribute("d") or "" for path in self.page.find_all("#graph .link.relayed"))
+        self.assertEqual({f"L{gate}L" in link for link in drawn.split("M")[1:]}, {True}, "all pass the gateway")
 
     def which_link_is_the_bottleneck(self):
         create_topic(self.city, "camera", "--durability", "disk")
@@ -100,6 +99,8 @@ class Sites(NetworkTest):
         self.assertGreater(busiest["backlog_bytes"], 0)
         until(lambda: re.search(r"(?m)^port-1 .*behind the saturated link city-\d -> port-1",
                                 self.first.run("trace", "camera", last).ok().text), "a trace names it too")
+        # The topic's rate is what the link carries, and not what the publisher has queued on it.
+        self.assertLess(busiest["topics"][0]["bytes_per_s"], 2 * busiest["sent_bytes_per_s"])
         self.look("topology?load=1", "#links", "port-1", "saturated")
         until(lambda: [c for c in self.changes("problem") if "Link saturated" in c["detail"]], "the timeline has it")
         self.wan.sh(f"tc qdisc del dev {device} root")

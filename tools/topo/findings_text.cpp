@@ -90,7 +90,7 @@ std::string links_text(const Graph& graph, bool json) {
   }
   if (json) return lines;
   if (loads.size() >= rows.size())
-    notes += std::to_string(loads.size() + 1 - rows.size()) + " quieter links are listed only with --json.\n";
+    notes += "These are the busiest of " + std::to_string(loads.size()) + " links. --json lists all.\n";
   if (!graph.findings.silent.empty()) notes += "No answer from " + names_of(graph.findings.silent) + ".\n";
   return (loads.empty() ? "No peer has reported the load of a link.\n" : table(rows)) + notes;
 }
