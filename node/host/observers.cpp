@@ -43,9 +43,13 @@ Observers::Observers(Time now, PeerCore& core, HostLog& log, const Observed& obs
 }
 
 const NameCache& Observers::names() {
-  if (std::exchange(named_links_, core_.links().revision()) != named_links_)
-    for (const LinkInfo& link : core_.links().all())
-      names_.add(link.peer, observed_.connectivity.network().name_at(link.id));
+  if (std::exchange(named_links_, core_.links().revision()) == named_links_) return names_;
+  const Time since = named_since_;
+  for (const LinkInfo& link : core_.links().all()) {
+    if (link.since < since) continue;
+    names_.add(link.peer, observed_.connectivity.network().name_at(link.id));
+    named_since_ = std::max(named_since_, link.since);
+  }
   return names_;
 }
 

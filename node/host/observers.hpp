@@ -70,6 +70,7 @@ class Observers final : public EngineObserver {
   NodeReporter reporter_;
   NameCache names_{core_.nodes()};
   std::uint64_t named_links_ = 0;  // the revision of the links whose names are in the cache
+  Time named_since_{};             // the start of the newest of them
   EventTracer tracer_{common_, core_, observed_.services.topics().subscriptions(), names_};
   LoadReporter loads_{core_, observed_.connectivity.network()};
   DialTests dials_{core_, observed_.connectivity.network()};

@@ -36,7 +36,7 @@ class NameCache {
   }
 
  private:
-  static constexpr std::size_t generation_max = 4096;
+  static constexpr std::size_t generation_max = 16'384;  // above the default of limits.leaves_max
 
   const NodeRegister& nodes_;
   std::map<PeerId, std::string> recent_, older_;
