@@ -55,7 +55,8 @@ void DirectOutbox::flush(Time now) {
 
 void DirectOutbox::flush(Time now, const LinkedPeer& to, Backlog& backlog) {
   const LinkInfo* link = core_.links().find(to.id);
-  if (link && (link->lagging || link->backlog >= outbox_window_bytes)) return;
+  if (link && (link->lagging || link->backlog >= outbox_window_bytes) && backlog.bytes > overtaking_bytes_)
+    return;
   for (std::size_t sent = 0; !backlog.messages.empty(); backlog.messages.pop_front()) {
     const Message& message = backlog.messages.front();
     const std::size_t cost = message.bytes.size() + outbox_frame_overhead;

@@ -22,7 +22,9 @@ struct LinkedPeer {
 
 class DirectOutbox {
  public:
-  explicit DirectOutbox(PeerCore& core) : core_{core} {}
+  // Messages of up to `overtaking_bytes` in all do not wait for a full link. The link lets a small share in.
+  explicit DirectOutbox(PeerCore& core, std::size_t overtaking_bytes = 0)
+      : core_{core}, overtaking_bytes_{overtaking_bytes} {}
 
   [[nodiscard]] std::optional<LinkedPeer> find(const PeerId& peer) const;
   // Empty if the process that sent the message is no longer linked.
@@ -58,6 +60,7 @@ class DirectOutbox {
   void flush(Time now, const LinkedPeer& to, Backlog& backlog);
 
   PeerCore& core_;
+  const std::size_t overtaking_bytes_;
   std::map<LinkedPeer, Backlog> backlogs_;
   Time retry_at_ = never;
 };
