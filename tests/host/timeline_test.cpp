@@ -41,6 +41,14 @@ TEST(Timeline, MergesObserversButKeepsARepeatedChange) {
       testing::ElementsAre("down x,y by a,b", "up y by a", "down y by a"));
 }
 
+TEST(Timeline, KeepsTheSidesOfAPartitionApart) {
+  EXPECT_THAT(
+      merged_rows(
+          {seen_by("a", 0, ChangeArea::nodes, "down", "c"), seen_by("c", 1, ChangeArea::nodes, "down", "a"),
+           seen_by("c", 1, ChangeArea::nodes, "down", "b"), seen_by("b", 2, ChangeArea::nodes, "down", "c")}),
+      testing::ElementsAre("down c by a,b", "down a,b by c"));
+}
+
 TEST(Timeline, AJoinThatIsLearnedLateCountsOnce) {
   EXPECT_THAT(merged_rows({seen_by("x", 0, ChangeArea::nodes, "joined", "x"),
                            seen_by("a", 900, ChangeArea::nodes, "joined", "x")}),

@@ -112,7 +112,8 @@ void ChangeWatch::follow_nodes(Time now) {
       note(is_new ? "joined" : "started", "run");
     if (presence == (is_new_run ? Presence::up : before.presence)) continue;
     if (presence == Presence::up) note("up", "up", "reachable again");
-    if (presence == Presence::down) note("down", "down", "unreachable");
+    if (presence == Presence::down)
+      note("down", "down", core_.access().denied(id) ? "denied, and so unreachable" : "unreachable");
     if (presence == Presence::stopped) note("stopped", "stopped");
     if (presence == Presence::left)
       note("left", "left", node.phase == wire::NodePhase::left ? "" : "forgotten");

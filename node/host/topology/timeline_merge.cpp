@@ -80,7 +80,16 @@ std::vector<TimelineEntry> merge_changes(std::vector<ObservedChange> changes) {
     const auto [place, is_new] = newest.try_emplace({change.kind, change.detail}, entries.size());
     // Joining an entry must not move a change before an earlier one of its subject.
     const auto last = last_of.find(change.subject);
-    if (is_new || at - entries[place->second].at >= Duration{same_entry_us} ||
+    // Nor must it mix the two sides of a partition.
+    const auto is_on_other_side = [&, &seen_by = observers,
+                                   &subject = change.subject](const TimelineEntry& entry) {
+      return (entry.kind == "down" || entry.kind == "up") &&
+             (std::ranges::count(entry.observers, subject) > 0 ||
+              std::ranges::any_of(entry.subjects,
+                                  [&](const std::string& name) { return seen_by.contains(name); }));
+    };
+    if (is_new || is_on_other_side(entries[place->second]) ||
+        at - entries[place->second].at >= Duration{same_entry_us} ||
         (last != last_of.end() && last->second >= place->second)) {
       place->second = entries.size();
       entries.push_back({at, change.kind, {}, change.detail});
