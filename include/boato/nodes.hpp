@@ -57,18 +57,19 @@ struct TopicAtRisk {
   std::vector<std::string> missing;   // the names of the other replicas that are down or still catching up
 };
 
-// What the stop of a node would cost now. The node may stop if the first two lists are empty.
+// What the stop of a node would cost now. The node may stop if all lists are empty.
 struct StopCheck {
   std::vector<TopicAtRisk> topics;  // They would have no quorum.
   std::vector<NamedPeer> cut_off;   // The node is their only connection to the rest of the overlay.
-  std::vector<NamedPeer> silent;    // These nodes are up but did not answer, so they may be cut off too.
+  // Some nodes did not answer, and no other connection to these is known.
+  std::vector<NamedPeer> unsure;
 };
 
 // Replicas that do not answer within `within` count as missing. Errors: no_such, bad_name, closed.
 [[nodiscard]] Result<StopCheck> check_stop(const Peer& peer, std::string_view node,
                                            Duration within = std::chrono::seconds{2});
 // The topics of check_stop(). Empty: the node may stop. Errors also: unreachable (no topic is at risk, but
-// nodes would be cut off).
+// nodes may be cut off).
 [[nodiscard]] Result<std::vector<TopicAtRisk>> check_node(const Peer& peer, std::string_view node,
                                                           Duration within = std::chrono::seconds{2});
 

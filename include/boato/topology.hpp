@@ -23,8 +23,10 @@ struct MapLink : Topology::Link {
     double bytes_per_s = 0;  // In both directions together.
   };
   double sent_bytes_per_s = 0, received_bytes_per_s = 0;
-  std::uint64_t backlog_bytes = 0;   // They wait at this end.
-  bool saturated = false;            // This end has more to send than the link carries.
+  std::uint64_t backlog_bytes = 0;  // They wait at this end.
+  bool saturated = false;           // This end has more to send than the link carries.
+  // With `saturated`: it is the other end that has too much to send. That end is a leaf, or gave no report.
+  bool inbound = false;
   std::vector<PeerId> relays{};      // Of a relayed link, the nearest first.
   std::vector<TopicBytes> topics{};  // The busiest ones, at most three.
   std::vector<PeerId> delayed{};     // The subscribers that wait behind a saturated link.

@@ -70,7 +70,11 @@ Error stop_refusal(const std::string& name, const std::vector<Json>& risks) {
   }
   if (topics > 0)
     causes.push_back(std::to_string(topics) + (topics == 1 ? " topic" : " topics") + " would have no quorum");
-  if (!cut_off.empty()) causes.push_back("it is the only connection to " + printable(some_names(cut_off)));
+  if (!cut_off.empty())
+    causes.push_back((risks.back().value("sure", true)
+                          ? "it is the only connection to "
+                          : "some nodes did not answer, and it may be the only connection to ") +
+                     printable(some_names(cut_off)));
   return {topics > 0 ? Errc::no_quorum : Errc::unreachable,
           name + " may not stop now: " + join_texts(causes, ", and ")};
 }
@@ -91,7 +95,7 @@ Exit run_nodes(const Arguments& arguments, const Config& config, Report& report)
   } else if (nodes.action == "check") {
     print_risks(asked.items, report);
     if (asked.items.empty())
-      report.say(name + " may stop: every topic keeps its quorum, and no node that answers is cut off");
+      report.say(name + " may stop: every topic keeps its quorum, and no node is cut off");
   } else {
     report.say("forgot " + name + "; its replicas are replaced where a quorum and a spare node exist");
   }

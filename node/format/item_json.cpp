@@ -2,7 +2,7 @@
 #include "node/format/item_json.hpp"
 
 #include "node/engine/delivery/event_causes.hpp"
-#include "node/format/reader_names.hpp"
+#include "node/util/reader_names.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 

@@ -22,12 +22,6 @@ std::string_view way_name(Topology::Way way) {
   return names.at(static_cast<std::size_t>(way));
 }
 
-Json ids_json(const std::vector<PeerId>& ids) {
-  Json list = Json::array();
-  for (const PeerId& id : ids) list.push_back(to_text(id));
-  return list;
-}
-
 std::uint64_t whole_rate(double rate) { return static_cast<std::uint64_t>(std::llround(rate)); }
 
 Json link_json(const Topology::Link& link) {
@@ -110,6 +104,12 @@ Json trace_item(const PeerId& id, const std::string& name, bool answered) {
 
 }  // namespace
 
+Json ids_json(const std::vector<PeerId>& ids) {
+  Json list = Json::array();
+  for (const PeerId& id : ids) list.push_back(to_text(id));
+  return list;
+}
+
 Json to_json(const NamedPeer& peer) { return Json{{"id", to_text(peer.id)}, {"name", peer.name}}; }
 
 Json to_json(const std::vector<NamedPeer>& peers) {
@@ -139,6 +139,7 @@ Json load_json(const MapLink& link) {
             {"saturated", link.saturated},
             {"relays", ids_json(link.relays)},
             {"topics", std::move(topics)}};
+  if (link.inbound) json["inbound"] = true;
   if (link.saturated) json["delayed"] = ids_json(link.delayed);
   return json;
 }

@@ -10,6 +10,7 @@
 
 namespace boato {
 
+[[nodiscard]] Json ids_json(const std::vector<PeerId>& ids);
 [[nodiscard]] Json to_json(const NamedPeer& peer);
 [[nodiscard]] Json to_json(const std::vector<NamedPeer>& peers);
 [[nodiscard]] Json to_json(const Topology& view);

@@ -4,6 +4,7 @@
 #include "node/util/rounded_text.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace boato::health {
 namespace {
@@ -28,18 +29,21 @@ std::vector<Subject> node_subjects(const std::vector<NamedPeer>& peers) {
 }
 
 Problem saturation_of(const Overlay& overlay, const MapPeer& peer, const MapLink& link) {
-  Problem problem{.kind = "link_saturated",
-                  .title = "Link saturated",
-                  .subjects = {link_subject(overlay, peer.id, link.peer, " -> ")},
-                  .cause = "It carries " + rate_text(link.sent_bytes_per_s),
-                  .remedy =
-                      "Send less over it, for example with filters, or give it more bandwidth. If the "
-                      "network is not the limit, check the receiver's CPU.",
-                  .related = node_subjects(overlay, link.delayed),
-                  .may_be_brief = true};
+  const auto& [from, to] = link.inbound ? std::tie(link.peer, peer.id) : std::tie(peer.id, link.peer);
+  Problem problem{
+      .kind = "link_saturated",
+      .title = "Link saturated",
+      .subjects = {link_subject(overlay, from, to, " -> ")},
+      .cause = "It carries " + rate_text(link.inbound ? link.received_bytes_per_s : link.sent_bytes_per_s),
+      .remedy =
+          "Send less over it, for example with filters, or give it more bandwidth. If the "
+          "network is not the limit, check the receiver's CPU.",
+      .related = node_subjects(overlay, link.delayed),
+      .may_be_brief = true};
   if (!link.relays.empty()) problem.cause += " through " + list_names(node_subjects(overlay, link.relays));
   if (!link.topics.empty()) problem.cause += ", mostly of " + link.topics.front().topic;
-  problem.cause += ", and " + rounded_size(link.backlog_bytes) + " wait.";
+  problem.cause +=
+      link.inbound || link.backlog_bytes == 0 ? "." : ", and " + rounded_size(link.backlog_bytes) + " wait.";
   if (!problem.related.empty())
     problem.cause += " It delays the subscribers at " + list_names(problem.related) + '.';
   for (const PeerId& end : {peer.id, link.peer})

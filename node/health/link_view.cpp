@@ -53,6 +53,11 @@ Json links_json(const Overlay& overlay) {
               {"relayed", link->relayed},
               {"rtt_us", link->rtt.count()}};
     json.update(load_json(*link));
+    if (link->inbound) {
+      json["from"].swap(json["to"]);
+      json["sent_bytes_per_s"].swap(json["received_bytes_per_s"]);
+      json.erase("inbound");
+    }
     links.push_back(std::move(json));
   }
   Json view{{"total", all.size()}, {"links", std::move(links)}};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/health/overlay.hpp"
 
-#include "node/format/reader_names.hpp"
+#include "node/util/reader_names.hpp"
 
 #include <algorithm>
 #include <unordered_map>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The problems of topics, queues and consumer groups.
-#include "node/format/reader_names.hpp"
 #include "node/health/rules.hpp"
+#include "node/util/reader_names.hpp"
 #include "overlay/parse/restore_topic.hpp"
 
 #include <algorithm>

@@ -3,11 +3,11 @@
 
 #include "node/format/contract_json.hpp"
 #include "node/format/queue_json.hpp"
-#include "node/format/reader_names.hpp"
 #include "node/format/topology_json.hpp"
 #include "node/health/link_view.hpp"
 #include "node/health/rules.hpp"
 #include "node/util/printable.hpp"
+#include "node/util/reader_names.hpp"
 
 #include <algorithm>
 #include <array>

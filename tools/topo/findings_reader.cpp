@@ -33,6 +33,10 @@ void read_load(const std::string& from, const std::string& to, const JsonFields&
     const JsonFields topic{entry, problem};
     load.topics.emplace_back(topic.text("topic"), topic.number("bytes_per_s"));
   }
+  if (link.flag("inbound")) {
+    std::swap(load.from, load.to);
+    std::swap(load.sent, load.received);
+  }
   ReportedLoad& known = findings.loads.try_emplace(std::minmax(from, to), load).first->second;
   if (std::pair{load.saturated, load.sent} > std::pair{known.saturated, known.sent}) known = std::move(load);
 }

@@ -9,7 +9,7 @@
 namespace boato {
 namespace {
 
-bool is_loss(const Gap& gap) {
+bool withholds_events(const Gap& gap) {
   return gap.reason != Gap::Reason::not_for_you && gap.reason != Gap::Reason::repeated;
 }
 
@@ -58,14 +58,20 @@ void HandedEvents::add_events(const CarriedEvent& first, std::uint64_t count) {
   stream.last = std::max(before.last, first.seq + count - 1);
   stream.count += count;
   stream.numbered_gaps = numbered_gaps_;
-  if (before.count > 0 && before.numbered_gaps != numbered_gaps_ && first.seq > before.last + 1)
-    add_hole({{first.stream, before.last + 1}, first.seq - before.last - 1, numbered_reason_});
+  // Without an order, a late event can fill a part of a skip.
+  if (first.seq <= before.last) stream.vague_upto = before.last;
+  if (before.count == 0 || first.seq <= before.last + 1) return;
+  const Hole hole{{first.stream, before.last + 1}, first.seq - before.last - 1, numbered_reason_};
+  if (before.numbered_gaps != numbered_gaps_)
+    add_hole(holes_, &Stream::forgotten_upto, hole);
+  else
+    add_hole(skips_, &Stream::vague_upto, hole);
 }
 
 void HandedEvents::add_gap(const Gap& gap) {
-  if (!is_loss(gap)) return;
+  if (!withholds_events(gap)) return;
   if (names_stream(gap)) {
-    add_hole({first_in(gap), gap.last - gap.first + 1, gap.reason});
+    add_hole(holes_, &Stream::forgotten_upto, {first_in(gap), gap.last - gap.first + 1, gap.reason});
   } else if (gap.between) {
     period_cause_ = unnamed_loss_name(gap);
   } else {
@@ -74,19 +80,20 @@ void HandedEvents::add_gap(const Gap& gap) {
   }
 }
 
-void HandedEvents::add_hole(const Hole& hole) {
-  if (Hole* last = holes_.empty() ? nullptr : &holes_.back();
-      last && last->reason == hole.reason && last->first.stream == hole.first.stream &&
-      last->first.seq + last->count == hole.first.seq) {
+void HandedEvents::add_hole(std::vector<Hole>& holes, std::uint64_t Stream::*unlisted_upto,
+                            const Hole& hole) {
+  if (Hole* last = holes.empty() ? nullptr : &holes.back(); last && last->reason == hole.reason &&
+                                                            last->first.stream == hole.first.stream &&
+                                                            last->first.seq + last->count == hole.first.seq) {
     last->count += hole.count;
     return;
   }
-  holes_.push_back(hole);
-  if (holes_.size() <= holes_max) return;
-  const Hole oldest = holes_.front();
-  holes_.erase(holes_.begin());
-  Stream& stream = edit(oldest.first.stream);
-  stream.forgotten_upto = std::max(stream.forgotten_upto, oldest.first.seq + oldest.count - 1);
+  holes.push_back(hole);
+  if (holes.size() <= holes_max) return;
+  const Hole oldest = holes.front();
+  holes.erase(holes.begin());
+  std::uint64_t& upto = edit(oldest.first.stream).*unlisted_upto;
+  upto = std::max(upto, oldest.first.seq + oldest.count - 1);
 }
 
 void HandedEvents::clear() {
@@ -94,6 +101,7 @@ void HandedEvents::clear() {
   recent_.clear();
   older_.clear();
   holes_.clear();
+  skips_.clear();
   numbered_gaps_ = 0;
   period_cause_.clear();
   has_forgotten_ = false;
@@ -109,6 +117,11 @@ EventFinding HandedEvents::find(const CarriedEvent& event) const {
   const bool is_within = stream.count > 0 && event.seq >= stream.first && !is_later;
   if (event.seq <= stream.forgotten_upto || (has_forgotten_ && !is_within && !is_later))
     return {EventPlace::forgotten};
+  if (is_within && event.seq > stream.vague_upto) {
+    const auto covers = [&](const Hole& skip) { return event.is_among(skip.first, skip.count); };
+    if (std::ranges::any_of(skips_, covers)) return {EventPlace::skipped, period_cause_};
+    return {EventPlace::delivered};
+  }
   if (is_within)
     return {stream.count == stream.last - stream.first + 1 ? EventPlace::delivered : EventPlace::between};
   const bool may_be_numbered = numbered_gaps_ != (is_later ? stream.numbered_gaps : 0);
@@ -118,7 +131,7 @@ EventFinding HandedEvents::find(const CarriedEvent& event) const {
 }
 
 std::optional<EventFinding> HandedEvents::find_in(const Gap& gap, const CarriedEvent& event) {
-  if (!is_loss(gap)) return std::nullopt;
+  if (!withholds_events(gap)) return std::nullopt;
   if (!names_stream(gap)) return EventFinding{EventPlace::unseen, unnamed_loss_name(gap)};
   if (!event.is_among(first_in(gap), gap.last - gap.first + 1)) return std::nullopt;
   return EventFinding{EventPlace::in_gap, loss_name(gap.reason)};

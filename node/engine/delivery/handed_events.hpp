@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Remembers which events and gaps one subscription has delivered, so that a trace can give a verdict. It
-// keeps one range for each stream and the latest gaps. Where it has forgotten something, it says so.
+// keeps one range for each stream, and the latest gaps and skips. Where it has forgotten something, it says
+// so.
 #pragma once
 
 #include <boato/event.hpp>
@@ -32,19 +33,20 @@ enum class EventPlace : std::uint8_t {
   unseen,      // The subscription has delivered no event of the stream.
   earlier,     // It precedes the first delivered event of its stream.
   later,       // It follows the last one.
-  between,     // It lies between the two, where the subscription has skipped some events.
-  delivered,   // It lies between the two, and nothing was skipped.
+  between,     // It lies between the two, where the subscription has skipped events that it no longer knows.
+  delivered,   // The subscription has delivered it.
   in_gap,      // A gap covers it.
   forgotten,   // The records no longer reach it.
   queued,      // It waits in the subscription's queue.
   in_handler,  // The handler has not returned from it.
   unread,      // It waits in the connection to a client of the node.
+  skipped,     // It lies between two delivered events, and was not delivered. No gap covers it.
 };
 
 struct EventFinding {
   EventPlace place = EventPlace::unseen;
-  // The reason of the gap that covers the event. For the first three places, it is the reason of a gap that
-  // names no stream, and may cover the event.
+  // The reason of the gap that covers the event. For an event that was not delivered, it is else the reason
+  // of a gap that names no stream, and may cover the event.
   std::string gap{};
   std::uint64_t ahead = 0;  // The events before a queued one.
 };
@@ -71,8 +73,9 @@ class HandedEvents {
 
   struct Stream {
     std::uint64_t first = 0, last = 0, count = 0;
-    std::uint64_t forgotten_upto = 0;
-    std::uint32_t numbered_gaps = 0;  // as many as there were at its last event
+    std::uint64_t forgotten_upto = 0;  // Gaps up to here are no longer listed.
+    std::uint64_t vague_upto = 0;      // The same for skips.
+    std::uint32_t numbered_gaps = 0;   // as many as there were at its last event
   };
   struct Hole {
     CarriedEvent first;
@@ -82,11 +85,11 @@ class HandedEvents {
   using Streams = std::unordered_map<std::uint64_t, Stream>;
 
   Stream& edit(std::uint64_t stream);
-  void add_hole(const Hole& hole);
+  void add_hole(std::vector<Hole>& holes, std::uint64_t Stream::*unlisted_upto, const Hole& hole);
 
   inline static std::atomic<std::size_t> shared_streams_{0};
   Streams recent_, older_;  // When `recent_` is full, it replaces `older_`.
-  std::vector<Hole> holes_;
+  std::vector<Hole> holes_, skips_;
   // Gaps in a total order name sequence numbers. The next event of each stream shows what they have covered.
   std::uint32_t numbered_gaps_ = 0;
   Gap::Reason numbered_reason_{};

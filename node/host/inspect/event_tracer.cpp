@@ -2,8 +2,10 @@
 #include "node/host/inspect/event_tracer.hpp"
 
 #include "node/engine/publish/receivers.hpp"
+#include "node/host/inspect/bound_queue.hpp"
 #include "node/host/inspect/survey.hpp"
 #include "overlay/membership/directory.hpp"
+#include "overlay/multicast/selective/addressee.hpp"
 #include "overlay/past/cursor_keeper.hpp"
 #include "overlay/wire/target.hpp"
 
@@ -31,6 +33,21 @@ std::optional<std::string> rejection_by(std::string_view filter, SharedBatch& ba
   auto predicate = Predicate::parse(filter);
   if (!predicate) return std::nullopt;
   return EventFilter{std::move(*predicate)}.rejection(batch, index);
+}
+
+// Empty if the target is a predicate on members, and this peer has no roster.
+std::optional<std::vector<PeerId>> addressees_of(const wire::Target& target, const std::string& carrier,
+                                                 const PeerCore& core) {
+  std::vector<PeerId> ids;
+  ids.reserve(target.count());
+  for (std::size_t i = 0; i < target.count(); ++i) ids.push_back(target.key(i));
+  if (target.where.empty()) return ids;
+  const TopicRecord* record = core.directory().find(carrier);
+  const Roster* roster = record ? core.roster(record->tag) : nullptr;
+  if (!roster) return std::nullopt;
+  for (const RingMember& member : roster->all())
+    if (takes_member(target.where, member.record->attributes())) ids.push_back(member.record->id);
+  return ids;
 }
 
 // Subscriptions that began within the same second count as equal.
@@ -74,6 +91,9 @@ report::HeldEvent EventTracer::describe(const Held& held, const report::TraceQue
                                         bool may_read) {
   const wire::EventView event = held.batch->view(held.index);
   report::HeldEvent described{event.time_us, {}, !wire::target_of(event).empty(), !core_.is_for_us(event)};
+  if (wire::Target target;
+      question.addressees && described.has_target && wire::parse_target(wire::target_of(event), target))
+    described.addressees = addressees_of(target, question.carrier, core_);
   if (!may_read) return described;
   described.topic = held.batch->topic_of(held.index);
   for (const std::string& text : question.filters) {
@@ -105,16 +125,19 @@ void EventTracer::add_subscriptions(const report::TraceQuestion& question, const
     if (feed->fenced || !(is_in_asked_domain || is_addressed(state.pattern(), question))) continue;
     const Predicate* predicate = feed->predicate();
     EventFinding finding = state.locate(event);
-    report::TracedSubscription traced{.pattern = state.pattern(),
-                                      .filter = predicate && shows_filters ? predicate->text() : "",
-                                      .durable = state.options().durable,
-                                      .has_filter = predicate != nullptr,
-                                      .starts_now = !state.reads_past(),
-                                      .place = finding.place,
-                                      .gap = std::move(finding.gap),
-                                      .obstacle = obstacle_of(*feed, record ? record->tag : TopicTag{}),
-                                      .ahead = finding.ahead,
-                                      .called_us = feed->called_us};
+    report::TracedSubscription traced{
+        .pattern = state.pattern(),
+        .filter = predicate && shows_filters ? predicate->text() : "",
+        .durable = state.options().durable,
+        .has_filter = predicate != nullptr,
+        .starts_now = !state.reads_past(),
+        .place = finding.place,
+        .gap = std::move(finding.gap),
+        .obstacle = obstacle_of(*feed, record ? record->tag : TopicTag{}),
+        .ahead = finding.ahead,
+        .called_us = feed->called_us,
+        .skips_replaced = state.options().from.kind() == Start::Kind::last,
+        .queue = state.durable() ? bound_queue_of(core_.directory(), state.options().durable) : ""};
     if (predicate && held.batch) {
       traced.rejection = rejection_by(predicate->text(), *held.batch, held.index);
       if (!shows_filters && !traced.rejection.value_or("").empty()) traced.rejection = "its filter";
@@ -178,6 +201,7 @@ void EventTracer::add_cursors(const report::TraceQuestion& question, TopicTag to
         return span.publisher == question.publisher && span.incarnation.raw() == question.incarnation &&
                span.upto.raw() >= question.seq;
       });
+    if (view->order && !positions.empty()) traced.number = positions.front().upto.raw();
     if (cursor->behind == 0) traced.has_passed = true;
     trace.cursors.push_back(std::move(traced));
   });

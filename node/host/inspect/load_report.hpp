@@ -33,10 +33,12 @@ struct LinkLoad {
   // Of a saturated link: the subscribers of its topics that lie behind it, and the leaves that subscribe to
   // them. The reporter does not know the parents of those leaves.
   std::vector<PeerId> delayed{}, leaves{};
+  // The other end seems to have a saturated link to the reporter. `delayed` then lists all subscribers.
+  bool receives_slowly = false;
   static constexpr auto fields =
       Fields<&LinkLoad::peer, &LinkLoad::rtt_us, &LinkLoad::sent_per_s, &LinkLoad::received_per_s,
              &LinkLoad::backlog, &LinkLoad::is_saturated, &LinkLoad::relays, &LinkLoad::topics,
-             &LinkLoad::delayed, &LinkLoad::leaves>{};
+             &LinkLoad::delayed, &LinkLoad::leaves, &LinkLoad::receives_slowly>{};
 };
 
 struct Links {

@@ -21,21 +21,18 @@ const Link* LoadReporter::link_of(const LinkInfo& link) const {
   return link.relays > 0 ? core_.relayed_link(link.id) : network_.link_to(link);
 }
 
-// Publishers wait for a full link, so its backlog stays small. The time that the backlog needs is what
-// counts.
+// Publishers wait for a full link, so its backlog can stay small. The time that it needs is what counts.
 bool LoadReporter::is_saturated(Time now, const LinkInfo& link) const {
   constexpr std::size_t backlog_least = 16 << 10;
   constexpr double drain_seconds_least = 0.25;
-  if (!link.transfer.is_delayed && link.backlog < backlog_least) return false;
-  const Link* end = link_of(link);
-  if (!end || now - end->last_received() > 2 * RateMeter::window) return false;
+  if (link.transfer.is_delayed) return true;
+  const Link* end = link.backlog >= backlog_least ? link_of(link) : nullptr;
+  if (!end) return false;
   const double rate = end->load().sent_per_second(now);
-  if (link.relays > 0) return link.transfer.is_delayed && end->queued_bytes() > 0;
-  // A frozen peer sends nothing, and takes nothing.
-  const bool moves = now - end->last_received() < std::chrono::seconds{1};
-  return link.transfer.is_delayed ||
-         (moves &&
-          (link.lagging || link.awaited || static_cast<double>(link.backlog) >= drain_seconds_least * rate));
+  // A frozen peer takes nothing and sends nothing. A relay takes bytes only as fast as it passes them on.
+  const bool moves = link.relays > 0 ? rate > 0 : now - end->last_received() < std::chrono::seconds{1};
+  return moves &&
+         (link.lagging || link.awaited || static_cast<double>(link.backlog) >= drain_seconds_least * rate);
 }
 
 report::LinkLoad LoadReporter::describe(Time now, const LinkInfo& link) const {
@@ -44,28 +41,53 @@ report::LinkLoad LoadReporter::describe(Time now, const LinkInfo& link) const {
                         .backlog = link.backlog,
                         .is_saturated = is_saturated(now, link),
                         .relays = core_.relays_of(link.id)};
+  load.receives_slowly =
+      !load.is_saturated && link.relays == 0 && link.transfer.is_receiving && link.peer_congested;
   const Link* end = link_of(link);
   if (!end) return load;
   load.sent_per_s = whole(end->load().sent_per_second(now));
   load.received_per_s = whole(end->load().received_per_second(now));
   load.backlog = std::max<std::uint64_t>(load.backlog, end->queued_bytes());
-  for (const auto& [tag, rate] : end->load().busiest_topics(now)) {
-    const TopicRecord* record = core_.directory().find(tag);
-    if (!record) continue;
-    if (load.topics.size() < link_topics_max) load.topics.push_back({record->name, whole(rate)});
-    if (load.is_saturated) add_delayed(link, tag, load);
-  }
+  add_topics(now, link, load);
+  // A carrier cannot see the topics of its circuits, but this end of a relayed link can.
+  if (load.is_saturated && link.relays == 0)
+    for (const LinkInfo& relayed : core_.links().all())
+      if (const auto relays = core_.relays_of(relayed.id); !relays.empty() && relays.front() == link.peer)
+        add_topics(now, relayed, load);
+  std::ranges::sort(load.topics, std::greater{}, &report::TopicBytes::per_s);
+  load.topics.resize(std::min(load.topics.size(), link_topics_max));
   return load;
 }
 
-// One copy of an event crosses to another site, so it is late for all subscribers there.
-void LoadReporter::add_delayed(const LinkInfo& link, TopicTag topic, report::LinkLoad& load) const {
+void LoadReporter::add_topics(Time now, const LinkInfo& link, report::LinkLoad& load) const {
+  const Link* end = link_of(link);
+  if (!end) return;
+  for (const auto& [tag, rate] : end->load().busiest_topics(now)) {
+    const TopicRecord* record = core_.directory().find(tag);
+    if (!record) continue;
+    const auto known = std::ranges::find(load.topics, record->name, &report::TopicBytes::topic);
+    (known == load.topics.end() ? load.topics.emplace_back(report::TopicBytes{record->name}) : *known)
+        .per_s += whole(rate);
+    if (load.is_saturated || load.receives_slowly) add_delayed(now, link, tag, load);
+  }
+}
+
+// One copy of an event crosses to another site, so it is late for all subscribers there. An event that is
+// late in leaving its publisher is late for everybody.
+void LoadReporter::add_delayed(Time now, const LinkInfo& link, TopicTag topic, report::LinkLoad& load) const {
   const Roster* roster = core_.roster(topic);
-  if (!roster) return;
+  const std::optional<TopicView> view = roster ? core_.topic(topic) : std::nullopt;
+  if (!view) return;
+  const bool has_narrow_way_out =
+      link.is_parent || (core_.links().size() > 1 && core_.links().is_congested());
+  const bool delays_all =
+      load.receives_slowly || (has_narrow_way_out && view->rates.published_events.per_second(now) > 0);
+  const PeerId& sender = load.receives_slowly ? link.peer : core_.self().id;
   for (const RingMember& entry : roster->all()) {
     const MemberRecord& member = *entry.record;
-    if (!member.subscribes() || member.id == core_.self().id) continue;
-    const bool is_behind = member.id == link.peer || (link.other_site && member.site == link.site);
+    if (!member.subscribes() || member.id == sender) continue;
+    const bool is_behind =
+        delays_all || member.id == link.peer || (link.other_site && member.site == link.site);
     std::vector<PeerId>& list = is_behind ? load.delayed : load.leaves;
     if ((is_behind || roster->is_leaf(member)) && list.size() < delayed_subscribers_max)
       list.push_back(member.id);

@@ -20,7 +20,8 @@ class LoadReporter {
 
  private:
   [[nodiscard]] const Link* link_of(const LinkInfo& link) const;
-  void add_delayed(const LinkInfo& link, TopicTag topic, report::LinkLoad& load) const;
+  void add_topics(Time now, const LinkInfo& link, report::LinkLoad& load) const;
+  void add_delayed(Time now, const LinkInfo& link, TopicTag topic, report::LinkLoad& load) const;
 
   const PeerCore& core_;
   const Network& network_;

@@ -51,7 +51,7 @@ class ReportExchange {
   PeerCore& core_;
   const NameCache& names_;
   Answerer answerer_;
-  DirectOutbox outbox_{core_};
+  DirectOutbox outbox_{core_, std::size_t{32} << 10};  // A saturated link is when its report matters most.
   std::map<std::uint64_t, std::weak_ptr<Round>> rounds_;
   std::vector<Delayed> delayed_;
   std::uint64_t last_query_ = 0;

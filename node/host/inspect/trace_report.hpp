@@ -23,10 +23,11 @@ struct TraceQuestion {
   bool members = false;                // The answer lists all subscribers in the peer's roster.
   std::vector<std::string> filters{};  // A peer that holds the event tests it against these.
   bool hides_content = false;          // A parent asks on behalf of a peer that may not read the topic.
+  bool addressees = false;             // A peer that holds the event lists the members that its target names.
   static constexpr auto fields =
       Fields<&TraceQuestion::topic, &TraceQuestion::carrier, &TraceQuestion::publisher,
              &TraceQuestion::incarnation, &TraceQuestion::seq, &TraceQuestion::members,
-             &TraceQuestion::filters, &TraceQuestion::hides_content>{};
+             &TraceQuestion::filters, &TraceQuestion::hides_content, &TraceQuestion::addressees>{};
 };
 
 // Why a subscription delivers nothing at present.
@@ -48,11 +49,14 @@ struct TracedSubscription {
   Obstacle obstacle{};
   std::optional<std::string> rejection{};  // as EventFilter::rejection, if the peer holds the event
   std::uint64_t ahead = 0, called_us = 0, count = 1;
+  bool skips_replaced = false;  // It has begun with the newest event of each key.
+  std::string queue{};          // The queue that it feeds, as in CursorInfo.
   static constexpr auto fields =
       Fields<&TracedSubscription::pattern, &TracedSubscription::filter, &TracedSubscription::durable,
              &TracedSubscription::has_filter, &TracedSubscription::starts_now, &TracedSubscription::place,
              &TracedSubscription::gap, &TracedSubscription::obstacle, &TracedSubscription::rejection,
-             &TracedSubscription::ahead, &TracedSubscription::called_us, &TracedSubscription::count>{};
+             &TracedSubscription::ahead, &TracedSubscription::called_us, &TracedSubscription::count,
+             &TracedSubscription::skips_replaced, &TracedSubscription::queue>{};
 };
 
 struct RefusedRead {
@@ -74,10 +78,10 @@ struct KnownSubscriber {
 struct TracedCursor {
   std::string name;
   PeerId owner;
-  std::optional<bool> has_passed{};  // Empty: it is a sequence number, and the event's number is not known.
-  std::uint64_t behind = 0;
-  static constexpr auto fields =
-      Fields<&TracedCursor::name, &TracedCursor::owner, &TracedCursor::has_passed, &TracedCursor::behind>{};
+  std::optional<bool> has_passed{};  // Empty: the position is `number`, and the event's number is not known.
+  std::uint64_t behind = 0, number = 0;
+  static constexpr auto fields = Fields<&TracedCursor::name, &TracedCursor::owner, &TracedCursor::has_passed,
+                                        &TracedCursor::behind, &TracedCursor::number>{};
 };
 
 // What a peer can say about an event in its cache.
@@ -86,8 +90,10 @@ struct HeldEvent {
   std::string topic;
   bool has_target = false, is_for_others = false;
   std::vector<std::string> rejections{};  // for TraceQuestion::filters
-  static constexpr auto fields = Fields<&HeldEvent::time_us, &HeldEvent::topic, &HeldEvent::has_target,
-                                        &HeldEvent::is_for_others, &HeldEvent::rejections>{};
+  std::optional<std::vector<PeerId>> addressees{};
+  static constexpr auto fields =
+      Fields<&HeldEvent::time_us, &HeldEvent::topic, &HeldEvent::has_target, &HeldEvent::is_for_others,
+             &HeldEvent::rejections, &HeldEvent::addressees>{};
 };
 
 struct Trace {

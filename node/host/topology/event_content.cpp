@@ -17,13 +17,17 @@ constexpr std::size_t filter_questions_max = 16;
 using Examiner = std::function<std::optional<report::HeldEvent>(const report::TraceQuestion&)>;
 
 struct Doubts {
-  bool exist = false;             // Some verdict depends on the event's content or time.
-  std::set<std::string> filters;  // of the subscribers that lack the event
+  bool exist = false;                      // Some verdict depends on the event's content or time.
+  std::set<std::string> cursors, running;  // One that is not running needs the event's sequence number.
+  std::set<std::string> filters;           // of the subscribers that lack the event
 
   void add(const report::Node& node) {
     if (!node.trace) return;
+    for (const report::TracedCursor& cursor : node.trace->cursors)
+      if (!cursor.has_passed) cursors.insert(cursor.name);
     for (const report::TracedSubscription& subscription : node.trace->subscriptions) {
-      if (subscription.place > EventPlace::between) continue;
+      running.insert(subscription.durable);
+      if (subscription.place > EventPlace::between && subscription.place != EventPlace::skipped) continue;
       exist = true;
       if (!subscription.rejection && !subscription.filter.empty()) filters.insert(subscription.filter);
     }
@@ -71,7 +75,7 @@ std::optional<Event> read_stored_event(const Peer& peer, const report::TraceQues
 
 void test_filters(const Examiner& examine, report::TraceQuestion question, std::set<std::string> filters,
                   TracedEvent& event) {
-  for (std::size_t round = 0; round < filter_questions_max && (!filters.empty() || !event.held); ++round) {
+  for (std::size_t round = 0; round < filter_questions_max && (round == 0 || !filters.empty()); ++round) {
     question.filters.clear();
     std::size_t bytes = 0;
     while (!filters.empty() && bytes < filter_bytes_per_question &&
@@ -97,9 +101,12 @@ void examine_event(const Peer& peer, report::TraceQuestion question, Duration wi
   Doubts doubts = doubts_in(answers.reports);
   const auto is_stored_at = [](const Topology& view) { return view.keeps.events > 0; };
   std::optional<Event> stored;
-  if (!holder && doubts.exist && !answers.event.is_compacted &&
-      std::ranges::any_of(answers.roll.views, is_stored_at))
+  const bool needs_copy = (!holder && doubts.exist) || !std::ranges::includes(doubts.running, doubts.cursors);
+  if (needs_copy && !answers.event.is_compacted && std::ranges::any_of(answers.roll.views, is_stored_at))
     stored = read_stored_event(peer, question, answers.event, within);
+  if (stored) answers.event.number = EventAccess::batch(*stored)->number_of(EventAccess::index(*stored));
+  if (!doubts.exist) return;
+  question.addressees = true;
   const Examiner examine = [&](const report::TraceQuestion& asked) -> std::optional<report::HeldEvent> {
     const PeerImpl& impl = PeerAccess::impl(peer);
     if (stored)

@@ -42,8 +42,7 @@ Result<EventTree> Peer::event_tree(std::string_view topic, std::string_view publ
   if (!begins_id(begin)) return Error{Errc::bad_name, "'" + begin + "' is not a peer id or a prefix of one"};
   const SurveyTopic about{name, {lowest(begin), 0, 0}};
   const std::vector<Topology> views = survey(within, tree_peers_max, about);
-  if (views.empty())
-    return Error{Errc::no_such, "there is no topic " + name + "; run 'boato topic ls' to list the topics"};
+  if (views.empty()) return trace(name, about.event, within);  // It says why there is no such topic.
   std::vector<StreamHead> told;
   std::set<PeerId> publishers;
   for (const Topology& view : views)

@@ -28,7 +28,6 @@ void add_link_loads(const report::Links& reported, MapPeer& peer) {
     link.sent_bytes_per_s = static_cast<double>(load.sent_per_s);
     link.received_bytes_per_s = static_cast<double>(load.received_per_s);
     link.backlog_bytes = load.backlog;
-    link.saturated = load.is_saturated;
     for (const report::TopicBytes& topic : load.topics)
       link.topics.push_back({topic.topic, static_cast<double>(topic.per_s)});
   }
@@ -101,10 +100,18 @@ OverlayMap assemble_map(const RollCall& roll, const Reports& reports) {
     map.silent.push_back({id, node->name, node->site, node->state == NodeInfo::State::down});
   std::ranges::sort(map.silent, {}, &SilentNode::name);
   for (MapPeer& peer : map.peers)
-    for (MapLink& link : peer.links)
-      if (link.saturated) {
-        const std::vector<report::LinkLoad>& loads = reports.by_peer.at(peer.id).links->all;
-        link.delayed = delayed_by(*std::ranges::find(loads, link.peer, &report::LinkLoad::peer), peer, map);
+    if (const auto reported = reports.by_peer.find(peer.id);
+        reported != reports.by_peer.end() && reported->second.links)
+      for (const report::LinkLoad& load : reported->second.links->all) {
+        // The sender's own report is better evidence.
+        const auto sender = reports.by_peer.find(load.peer);
+        const bool is_inbound =
+            load.receives_slowly && (sender == reports.by_peer.end() || !sender->second.links);
+        if (!load.is_saturated && !is_inbound) continue;
+        MapLink& link = *std::ranges::find(peer.links, load.peer, &MapLink::peer);
+        link.saturated = true;
+        link.inbound = is_inbound;
+        link.delayed = delayed_by(load, peer, map);
       }
   return map;
 }

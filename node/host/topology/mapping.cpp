@@ -36,6 +36,28 @@ void run_dials(const Peer& peer, const ReachGraph::Dials& dials, Duration within
   }
 }
 
+// A saturated link can keep nodes from answering, also the one that is checked. The others' direct links
+// still show which nodes the asker's side reaches without it.
+std::vector<NamedPeer> without_other_connection(const OverlayMap& map, const PeerId& node) {
+  const auto is_up = [](const SilentNode& silent) { return !silent.is_down; };
+  if (std::ranges::none_of(map.silent, is_up)) return {};
+  OverlayMap rest{map.peers};
+  std::erase_if(rest.peers, [&](const MapPeer& peer) { return peer.id == node; });
+  std::set<PeerId> linked = ReachGraph{rest}.largest_part();
+  for (const MapPeer& peer : rest.peers)
+    for (const MapLink& link :
+         linked.contains(peer.id) ? std::span<const MapLink>{peer.links} : std::span<const MapLink>{})
+      if (!link.relayed && !map.find(link.peer)) linked.insert(link.peer);
+  std::vector<NamedPeer> unsure;
+  for (const SilentNode& silent : map.silent)
+    if (is_up(silent) && silent.id != node && !linked.contains(silent.id))
+      unsure.push_back({silent.id, silent.name});
+  for (const MapPeer& peer : rest.peers)
+    if (peer.kind != MapPeer::Kind::guest && !linked.contains(peer.id))
+      unsure.push_back({peer.id, peer.name});
+  return unsure;
+}
+
 }  // namespace
 
 void add_weak_points(const Peer& peer, Duration within, Duration age, OverlayMap& map) {
@@ -65,21 +87,24 @@ Result<StopCheck> check_stop(const Peer& peer, std::string_view node, Duration w
   auto quorums = check_quorums(peer, node, within);
   if (!quorums) return quorums.error();
   StopCheck check{std::move(quorums->topics), {}, {}};
-  const auto map = map_overlay(peer, {within, false});
+  auto map = map_overlay(peer, {within, false});
   if (!map) return map.error();
   for (const CutNode& cut : map->cut_nodes)
     if (cut.node.id == quorums->node) check.cut_off = cut.cut_off;
-  for (const SilentNode& silent : map->silent)
-    if (!silent.is_down && silent.id != quorums->node) check.silent.push_back({silent.id, silent.name});
+  if (check.cut_off.empty()) check.unsure = without_other_connection(*map, quorums->node);
   return check;
 }
 
 Result<std::vector<TopicAtRisk>> check_node(const Peer& peer, std::string_view node, Duration within) {
   auto check = check_stop(peer, node, within);
   if (!check) return check.error();
-  if (check->cut_off.empty() || !check->topics.empty()) return std::move(check->topics);
-  return Error{Errc::unreachable, std::string{node} + " may not stop now: it is the only connection to " +
-                                      join_texts(check->cut_off, ", ", &NamedPeer::name)};
+  if ((check->cut_off.empty() && check->unsure.empty()) || !check->topics.empty())
+    return std::move(check->topics);
+  const bool is_sure = !check->cut_off.empty();
+  return Error{Errc::unreachable,
+               std::string{node} + " may not stop now: it " + (is_sure ? "is" : "may be") +
+                   " the only connection to " +
+                   join_texts(is_sure ? check->cut_off : check->unsure, ", ", &NamedPeer::name)};
 }
 
 }  // namespace boato

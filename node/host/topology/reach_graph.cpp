@@ -111,6 +111,26 @@ std::vector<NamedPeer> ReachGraph::cut_off(const WeakPoint& point) const {
   return peers;
 }
 
+std::set<PeerId> ReachGraph::largest_part() const {
+  // One further vertex with an edge to each peer holds the parts together, so they are what its loss leaves.
+  Adjacency graph(peers_.size() + 1);
+  const auto connect = [&](std::size_t a, std::size_t b) {
+    graph[a].push_back(b);
+    graph[b].push_back(a);
+  };
+  for (const auto& [a, b] : connected_) connect(a, b);
+  std::vector<std::size_t> largest;
+  for (std::size_t peer = 0; peer < peers_.size(); ++peer) {
+    connect(peer, peers_.size());
+    largest.push_back(peer);
+  }
+  for (WeakPoint& point : find_weak_points(graph))
+    if (point.vertex == peers_.size() && !point.far) largest = std::move(point.parts.front());
+  std::set<PeerId> ids;
+  for (const std::size_t peer : largest) ids.insert(peers_[peer]->id);
+  return ids;
+}
+
 std::vector<CutNode> ReachGraph::cut_nodes() const {
   std::vector<CutNode> nodes;
   for (const WeakPoint& point : weak_points())

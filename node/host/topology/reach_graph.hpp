@@ -25,6 +25,7 @@ class ReachGraph {
   [[nodiscard]] Dials next_dials();
   void add_connection(const PeerId& a, const PeerId& b);
 
+  [[nodiscard]] std::set<PeerId> largest_part() const;
   [[nodiscard]] std::vector<CutNode> cut_nodes() const;
   [[nodiscard]] std::vector<SingleLink> single_links() const;
 

@@ -40,6 +40,9 @@ Result<EventTree> Peer::trace(std::string_view topic, const EventId& event, Dura
   EventTree tree{std::string{topic}, event, {}};
   const std::optional<TracedEvent> traced = describe_carrier(*impl_, tree.topic);
   RollCall roll = traced ? call_roll(*this, within, {tree.topic, event}) : RollCall{};
+  if (!traced && describe_carrier(*impl_, tree.topic + "/0"))
+    return Error{Errc::no_such,
+                 tree.topic + " has partitions: name the event's own, such as " + tree.topic + "/0"};
   if (!traced || roll.views.empty())
     return Error{Errc::no_such,
                  "there is no topic " + tree.topic + "; run 'boato topic ls' to list the topics"};

@@ -18,9 +18,13 @@ class TraceAssembly {
       names_[node.id] = node.name;
     }
     const OverlayMap map = assemble_map(answers.roll, answers.reports);
-    for (const MapPeer& peer : map.peers)
+    for (const MapPeer& peer : map.peers) {
+      for (const NamedPeer& leaf : peer.leaves) names_.try_emplace(leaf.id, leaf.name);
       for (const MapLink& link : peer.links)
-        for (const PeerId& delayed : link.delayed) bottlenecks_[delayed] = {peer.id, link.peer};
+        for (const PeerId& delayed : link.delayed)
+          bottlenecks_[delayed] =
+              link.inbound ? std::pair{link.peer, peer.id} : std::pair{peer.id, link.peer};
+    }
   }
 
   void run() {
@@ -94,7 +98,7 @@ class TraceAssembly {
   void add_trace(const PeerId& id, bool is_leaf, const report::Trace& trace) {
     for (const report::TracedSubscription& subscription : trace.subscriptions) {
       add_verdict(id, is_leaf, subscription_words(subscription), subscription.count,
-                  judge_subscription(subscription, trace, answers_.event));
+                  judge_subscription(subscription, id, trace, answers_.event));
       running_.insert(subscription.durable);
       running_.insert(subscription.pattern + ": " + subscription.durable);  // its name in a domain
     }
@@ -137,7 +141,7 @@ class TraceAssembly {
   void add_cursors() {
     for (const auto& [name, cursor] : cursors_)
       if (!running_.contains(name) && (answered_.contains(cursor.owner) || !known_.contains(cursor.owner)))
-        add_verdict(cursor.owner, false, "durable " + name, 1, judge_cursor(cursor));
+        add_verdict(cursor.owner, false, "durable " + name, 1, judge_cursor(cursor, answers_.event));
   }
 
   const TraceAnswers& answers_;

@@ -2,9 +2,11 @@
 #include "node/host/topology/verdict.hpp"
 
 #include "node/host/inspect/survey.hpp"
+#include "node/util/reader_names.hpp"
 #include "node/util/rounded_text.hpp"
 #include "overlay/parse/topic_pattern.hpp"
 
+#include <algorithm>
 #include <array>
 
 namespace boato {
@@ -50,24 +52,33 @@ std::optional<std::string> rejection_of(const TracedSubscription& s, const Trace
   return tested == event.rejections.end() ? std::nullopt : std::optional{tested->second};
 }
 
-std::optional<Judgement> judge_by_content(const TracedSubscription& s, const report::Trace& peer,
-                                          const TracedEvent& event) {
+std::optional<Judgement> judge_by_content(const TracedSubscription& s, const PeerId& id,
+                                          const report::Trace& peer, const TracedEvent& event) {
   const std::string topic = event.held ? event.held->topic : "";
   if (!topic.empty() && s.pattern != event.carrier && !pattern_takes(s.pattern, topic))
     return Judgement{VerdictKind::filtered, "the event belongs to the topic " + topic};
   if (const auto rejection = rejection_of(s, event); rejection && !rejection->empty())
     return Judgement{VerdictKind::filtered, "the event fails " + *rejection};
-  if (peer.held && peer.held->is_for_others)
+  const bool is_not_named =
+      event.held && event.held->addressees && std::ranges::count(*event.held->addressees, id) == 0;
+  if (peer.held ? peer.held->is_for_others : is_not_named)
     return Judgement{VerdictKind::filtered, "the event's target names other peers"};
   return std::nullopt;
+}
+
+bool has_untested_target(const report::Trace& peer, const TracedEvent& event) {
+  return event.held && event.held->has_target && !event.held->addressees && !peer.held;
+}
+
+bool may_skip_replaced(const TracedSubscription& s, const TracedEvent& event) {
+  return s.skips_replaced || (event.is_compacted && !s.starts_now);
 }
 
 // The event may be one that the subscription has skipped for its content, and nobody can test that.
 bool may_be_excluded(const TracedSubscription& s, const report::Trace& peer, const TracedEvent& event) {
   const bool may_be_of_other_topic =
       event.is_shared && s.pattern != event.carrier && (!event.held || event.held->topic.empty());
-  return !rejection_of(s, event) || may_be_of_other_topic ||
-         (event.held && event.held->has_target && !peer.held);
+  return !rejection_of(s, event) || may_be_of_other_topic || (has_untested_target(peer, event));
 }
 
 Judgement judge_absence(const TracedEvent& event) {
@@ -81,9 +92,25 @@ Judgement judge_between(const TracedSubscription& s, const report::Trace& peer, 
                                           peer.fate == Topology::Fate::passed))
     return {VerdictKind::unknown,
             "consumed unless a filter or a target excluded it; no peer can test that any more"};
-  if (event.is_compacted && !s.starts_now)
+  if (may_skip_replaced(s, event))
     return {VerdictKind::unknown, "consumed unless a later event of its key had replaced it"};
   return {VerdictKind::consumed, {}};
+}
+
+// The subscription has delivered the events on both sides, and the event's content explains nothing.
+Judgement judge_skipped(const TracedSubscription& s, const report::Trace& peer, const TracedEvent& event) {
+  if (peer.fate == Topology::Fate::away && s.starts_now) return judge_absence(event);
+  if (peer.fate == Topology::Fate::waits) return {VerdictKind::held_back, "waiting for " + peer.awaited};
+  if (s.obstacle == Obstacle::lagging) return {VerdictKind::waiting, "the subscription lags"};
+  const bool is_tested = !may_be_excluded(s, peer, event);
+  if (may_skip_replaced(s, event))
+    return {VerdictKind::filtered,
+            is_tested ? "a later event of its key has replaced it"
+                      : "a filter has excluded it, or a later event of its key has replaced it"};
+  if (!s.gap.empty()) return {is_tested ? VerdictKind::lost : VerdictKind::unknown, loss_words(s.gap)};
+  if (is_tested && event.held)
+    return {VerdictKind::unknown, "not delivered, and the peer no longer knows why"};
+  return {VerdictKind::filtered, "its filter or the event's target has excluded it; no peer can say which"};
 }
 
 std::optional<Judgement> judge_by_obstacle(const TracedSubscription& s, const report::Trace& peer,
@@ -120,7 +147,7 @@ Judgement judge_outside(const TracedSubscription& s, const report::Trace& peer, 
   const bool is_newer = s.starts_now && event.held && published_us > s.called_us + start_margin_us;
   if (!rejection_of(s, event) && (!may_precede || is_newer))
     return {VerdictKind::filtered, "the event fails " + (s.filter.empty() ? "its filter" : s.filter)};
-  if (event.held && event.held->has_target && !peer.held)
+  if (has_untested_target(peer, event))
     return {VerdictKind::filtered, "the event's target names other peers"};
   if (!may_precede || is_newer)
     return {VerdictKind::unknown, "not delivered, and the peer no longer knows why"};
@@ -128,8 +155,13 @@ Judgement judge_outside(const TracedSubscription& s, const report::Trace& peer, 
     return {VerdictKind::unknown, std::string{"not delivered: before its start, or "} +
                                       (s.gap.empty() ? "filtered" : "within a gap") +
                                       "; no peer has it cached"};
-  return {VerdictKind::before_start, s.durable.empty() ? "the subscription begins after the event"
-                                                       : "its cursor was past the event when it began"};
+  if (!s.durable.empty())
+    return {VerdictKind::unknown,
+            "not delivered in this run; an earlier run has consumed it, or began after it"};
+  if (s.starts_now) return {VerdictKind::before_start, "the subscription begins after the event"};
+  return {VerdictKind::before_start,
+          s.skips_replaced ? "a later event of its key had replaced it"
+                           : "its history begins later, or the retention had removed the event"};
 }
 
 }  // namespace
@@ -140,21 +172,22 @@ std::string_view to_string(SubscriberVerdict::Kind kind) {
   return names.at(static_cast<std::size_t>(kind));
 }
 
-Judgement judge_subscription(const TracedSubscription& subscription, const report::Trace& peer,
-                             const TracedEvent& event) {
+Judgement judge_subscription(const TracedSubscription& subscription, const PeerId& id,
+                             const report::Trace& peer, const TracedEvent& event) {
   if (const auto plain = judge_by_place(subscription)) return *plain;
-  if (const auto excluded = judge_by_content(subscription, peer, event)) return *excluded;
+  if (const auto excluded = judge_by_content(subscription, id, peer, event)) return *excluded;
   if (subscription.place == EventPlace::in_gap) return {VerdictKind::lost, loss_words(subscription.gap)};
   if (subscription.place == EventPlace::between) return judge_between(subscription, peer, event);
+  if (subscription.place == EventPlace::skipped) return judge_skipped(subscription, peer, event);
   if (subscription.place <= EventPlace::later) return judge_outside(subscription, peer, event);
   return {VerdictKind::unknown, "the subscription's records no longer reach back to the event"};
 }
 
-Judgement judge_cursor(const report::TracedCursor& cursor) {
-  if (!cursor.has_passed)
+Judgement judge_cursor(const report::TracedCursor& cursor, const TracedEvent& event) {
+  if (!cursor.has_passed && event.number == 0)
     return {VerdictKind::unknown,
             "not running; its cursor is " + std::to_string(cursor.behind) + " events behind the newest"};
-  if (*cursor.has_passed)
+  if (cursor.has_passed.value_or(cursor.number >= event.number))
     return {VerdictKind::unknown,
             "not running; its cursor is past the event, which it has consumed or skipped"};
   return {VerdictKind::waiting, "not running; the replicas keep the event for it within the retention"};
@@ -175,7 +208,9 @@ std::string subscription_words(const TracedSubscription& subscription) {
   std::string words = subscription.pattern;
   if (subscription.has_filter)
     words += subscription.filter.empty() ? " with a filter" : " where " + subscription.filter;
-  return subscription.durable.empty() ? words : words + ", durable " + subscription.durable;
+  if (subscription.durable.empty()) return words;
+  return words + (subscription.queue.empty() ? ", durable " : ", for the ") +
+         cursor_label(subscription.durable, subscription.queue);
 }
 
 }  // namespace boato

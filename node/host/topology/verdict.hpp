@@ -16,6 +16,7 @@ struct TracedEvent {
   std::string carrier;
   bool is_reliable = true, is_shared = false;  // Shared: the carrier is a domain or a prefix topic.
   bool is_compacted = false, is_numbered = false;
+  std::uint64_t number = 0;                         // In a numbered log; 0 if it is not known.
   std::optional<report::HeldEvent> held{};          // From any peer that still holds it.
   std::map<std::string, std::string> rejections{};  // By filter, as that peer has tested them.
 };
@@ -25,10 +26,10 @@ struct Judgement {
   std::string detail;
 };
 
-[[nodiscard]] Judgement judge_subscription(const report::TracedSubscription& subscription,
+[[nodiscard]] Judgement judge_subscription(const report::TracedSubscription& subscription, const PeerId& id,
                                            const report::Trace& peer, const TracedEvent& event);
 // For a durable subscription that no peer runs.
-[[nodiscard]] Judgement judge_cursor(const report::TracedCursor& cursor);
+[[nodiscard]] Judgement judge_cursor(const report::TracedCursor& cursor, const TracedEvent& event);
 // For a peer of release 0.4.0, which says nothing about its subscriptions.
 [[nodiscard]] Judgement judge_view(const Topology& view);
 // "alarms where level > 3, durable night-shift"

@@ -50,9 +50,9 @@ Result<std::vector<Json>> check_request_answers(const Peer& peer, const Json& re
                          {"ready", risk.ready},
                          {"needed", risk.needed},
                          {"missing", risk.missing}});
-  if (!check->cut_off.empty())
-    items.push_back(
-        Json{{"t", "cut_off"}, {"nodes", to_json(check->cut_off)}, {"silent", to_json(check->silent)}});
+  if (const bool is_sure = !check->cut_off.empty(); is_sure || !check->unsure.empty())
+    items.push_back(Json{
+        {"t", "cut_off"}, {"sure", is_sure}, {"nodes", to_json(is_sure ? check->cut_off : check->unsure)}});
   return items;
 }
 

@@ -6,6 +6,7 @@
 #include <boato/version.hpp>
 
 #include "node/format/queue_json.hpp"
+#include "node/format/topology_json.hpp"
 #include "node/server/admin/device_requests.hpp"
 
 #include <unistd.h>
@@ -22,12 +23,6 @@ Json problems_json(const std::vector<NetworkProblem>& problems) {
     if (problem.peer) row["peer"] = to_text(*problem.peer);
     list.push_back(std::move(row));
   }
-  return list;
-}
-
-Json ids_json(const std::vector<PeerId>& peers) {
-  Json list = Json::array();
-  for (const PeerId& peer : peers) list.push_back(to_text(peer));
   return list;
 }
 
