@@ -10,8 +10,8 @@ SimNetwork::SimNetwork(const WorldOptions& options, Scheduler& scheduler, PeerTa
     : scheduler_{scheduler},
       peers_{peers},
       full_links_{options.full_links},
-      conditions_{options.network, rng.fork("conditions")},
-      reach_{options.reach, options.seeds, Rng{options.seed}.fork("reachability")},
+      conditions_{options.network, rng.fork("conditions"), options.map},
+      reach_{options.reach, options.seeds, Rng{options.seed}.fork("reachability"), options.map},
       transport_rng_{rng.fork("transport")} {}
 
 void SimNetwork::attach(TransportHost& host) {

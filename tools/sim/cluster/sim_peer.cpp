@@ -10,6 +10,15 @@
 #include <algorithm>
 
 namespace boato::sim {
+namespace {
+
+Key32 draw_key_seed(Rng rng) {
+  Key32 seed{};
+  for (auto& byte : seed) byte = static_cast<std::uint8_t>(rng.next());
+  return seed;
+}
+
+}  // namespace
 
 SimPeer::SimPeer(std::uint32_t index, const Scheduler& scheduler, const Crypto& crypto,
                  const NetworkId& network, bool listens)
@@ -25,10 +34,13 @@ SimPeer::SimPeer(std::uint32_t index, const Scheduler& scheduler, const Crypto& 
   self_.secret = &secret_;
 }
 
-void SimPeer::generate_key(Rng rng) {
-  Key32 seed{};
-  for (auto& byte : seed) byte = static_cast<std::uint8_t>(rng.next());
-  self_.crypto->sign_keypair(seed, self_.id, secret_);
+void SimPeer::generate_key(Rng rng) { self_.crypto->sign_keypair(draw_key_seed(rng), self_.id, secret_); }
+
+PeerId SimPeer::id_from(const Crypto& crypto, Rng rng) {
+  PeerId id;
+  SignSecret secret{};
+  crypto.sign_keypair(draw_key_seed(rng), id, secret);
+  return id;
 }
 
 void SimPeer::make_storage_node() {

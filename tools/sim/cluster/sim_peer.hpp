@@ -66,6 +66,8 @@ class SimPeer {
   [[nodiscard]] WholePeer* whole() const { return whole_.get(); }
 
   void generate_key(Rng rng);
+  // The ID that generate_key() gives a peer.
+  [[nodiscard]] static PeerId id_from(const Crypto& crypto, Rng rng);
   void make_storage_node();
   // It is a replica of memory topics, and has no data folder.
   void make_memory_node() { self_.role = NodeRole::storage; }

@@ -16,6 +16,8 @@ struct WorldOptions {
   std::uint64_t seed = 1;
   NetworkDials network{};
   ReachPlan reach{};
+  const NetworkMap* map =
+      nullptr;  // It replaces `reach`, the delays and the bandwidth, and outlives the world.
   CoreConfig core{};
   std::uint32_t seeds = 3;   // The other peers join through this many first peers.
   bool full_links = false;   // Links use real handshakes, records and byte streams.

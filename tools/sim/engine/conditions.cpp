@@ -9,6 +9,7 @@
 namespace boato::sim {
 
 Duration Conditions::base_delay(std::uint32_t from, std::uint32_t to) const {
+  if (map_) return map_->delay(from, to);
   // One draw per pair, the same both ways, without a table of all pairs.
   const auto [low, high] = std::minmax(from, to);
   const std::uint64_t x = mix(salt_ ^ (std::uint64_t{low} << 32 | high));

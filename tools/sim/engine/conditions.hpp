@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/base/rng.hpp"
+#include "tools/sim/engine/network_map.hpp"
 
 #include <array>
 #include <cstddef>
@@ -35,7 +36,8 @@ class Conditions {
  public:
   static constexpr std::size_t sides_max = 8;
 
-  Conditions(const NetworkDials& network, Rng rng) : dials{network}, rng_{rng}, salt_{rng_.next()} {}
+  Conditions(const NetworkDials& network, Rng rng, const NetworkMap* map = nullptr)
+      : dials{network}, map_{map}, rng_{rng}, salt_{rng_.next()} {}
 
   NetworkDials dials;
 
@@ -53,6 +55,10 @@ class Conditions {
   [[nodiscard]] Duration base_delay(std::uint32_t from, std::uint32_t to) const;
   [[nodiscard]] std::uint64_t bandwidth_of(std::uint32_t from) const {
     return peers_[from].bandwidth != 0 ? peers_[from].bandwidth : dials.bandwidth;
+  }
+  // Without a map, all frames of one sender share a lane.
+  [[nodiscard]] Lane lane(std::uint32_t from, std::uint32_t to) const {
+    return map_ ? map_->lane(from, to) : Lane{from, bandwidth_of(from)};
   }
   [[nodiscard]] bool chance(double p) { return p > 0 && rng_.chance(p); }
   [[nodiscard]] Duration up_to(Duration most) {
@@ -80,6 +86,7 @@ class Conditions {
   };
   std::vector<Place> peers_;
   std::array<std::array<bool, sides_max>, sides_max> blocked_{};
+  const NetworkMap* map_;
   Rng rng_;
   std::uint64_t salt_;
 };

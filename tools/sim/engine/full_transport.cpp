@@ -132,9 +132,9 @@ void FullTransport::send(Time now, std::uint32_t from, LinkId link, Flow flow, B
   const std::uint8_t end = end_of(c, from);
   Ends& ends = ends_.at(connection);
   if (!c.open[end] || !ends.link[end]->up() || ends.link[end]->closing()) return;
-  host_.carried({from, c.peer[1 - end], flow, static_cast<std::uint32_t>(envelope.size()),
-                 static_cast<std::uint32_t>(body.size()), 23, envelope});
-  ++counters_.frames;
+  count_sent(connection, end,
+             {from, c.peer[1 - end], flow, static_cast<std::uint32_t>(envelope.size()),
+              static_cast<std::uint32_t>(body.size()), 23, envelope});
   if (conditions_.chance(conditions_.dials.reset)) return cut(now, connection);
   switch (ends.link[end]->queue(flow, envelope, std::move(body), now)) {
     case Link::Queued::ok: break;

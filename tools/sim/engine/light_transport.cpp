@@ -79,9 +79,9 @@ void LightTransport::send(Time now, std::uint32_t from, LinkId link, Flow flow, 
     if (flow == Flow::reliable || flow == Flow::repair) c.refused[end] = true;
     return plan_look(now, connection, end);
   }
-  host_.carried({from, c.peer[1 - end], flow, static_cast<std::uint32_t>(envelope.size()),
-                 static_cast<std::uint32_t>(body.size()), frame_overhead, envelope});
-  ++counters_.frames;
+  count_sent(connection, end,
+             {from, c.peer[1 - end], flow, static_cast<std::uint32_t>(envelope.size()),
+              static_cast<std::uint32_t>(body.size()), frame_overhead, envelope});
   // The body of a circuit frame is part of a byte stream, which only a reset can damage.
   // A leaf has no anti-entropy. It relies on the rule that a link ends rather than drop a control frame.
   const bool is_leaf_control =
@@ -124,9 +124,8 @@ void LightTransport::send(Time now, std::uint32_t from, LinkId link, Flow flow, 
 bool LightTransport::has_room(Time now, std::uint32_t connection, std::uint8_t end, Flow flow,
                               std::size_t bytes) {
   const std::uint32_t from = connections_[connection].peer[end];
-  const bool narrow = way_out_busy(from) || conditions_.bandwidth_of(from) != 0 ||
-                      !conditions_.passes(from, connections_[connection].peer[1 - end]);
-  if (!narrow) return true;
+  const std::uint32_t to = connections_[connection].peer[1 - end];
+  if (!is_narrow(conditions_.lane(from, to)) && conditions_.passes(from, to)) return true;
   const LinkLimits limits;
   const Waiting waits = waiting(connection, end);
   const std::size_t mine = waits.bytes[static_cast<std::size_t>(flow)];

@@ -27,6 +27,7 @@ void Reachability::add_peer() {
 }
 
 bool Reachability::can_dial(std::uint32_t from, std::uint32_t to) const {
+  if (map_) return map_->can_dial(from, to);
   if (places_[to].outbound_only || (places_[from].segments & places_[to].segments) == 0) return false;
   const auto [low, high] = std::minmax(from, to);
   if (low < seeds_) return true;

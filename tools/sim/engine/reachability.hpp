@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/base/rng.hpp"
+#include "tools/sim/engine/network_map.hpp"
 
 #include <cstdint>
 #include <functional>
@@ -26,14 +27,16 @@ struct ReachPlan {
 
 class Reachability {
  public:
-  Reachability(const ReachPlan& plan, std::uint32_t seeds, Rng rng)
-      : plan_{plan}, seeds_{seeds}, rng_{rng}, salt_{rng_.next()} {}
+  Reachability(const ReachPlan& plan, std::uint32_t seeds, Rng rng, const NetworkMap* map = nullptr)
+      : plan_{plan}, map_{map}, seeds_{seeds}, rng_{rng}, salt_{rng_.next()} {}
 
   void add_peer();
 
   [[nodiscard]] bool can_dial(std::uint32_t from, std::uint32_t to) const;
   [[nodiscard]] bool outbound_only(std::uint32_t peer) const { return places_[peer].outbound_only; }
-  [[nodiscard]] bool listens(std::uint32_t peer) const { return places_[peer].listens; }
+  [[nodiscard]] bool listens(std::uint32_t peer) const {
+    return map_ ? map_->listens(peer) : places_[peer].listens;
+  }
   // Whether the running public peers with an index below `known` are connected, and every other running peer
   // can dial one of them.
   [[nodiscard]] bool connects(const std::function<bool(std::uint32_t)>& running, std::uint32_t known) const;
@@ -46,6 +49,7 @@ class Reachability {
   };
 
   ReachPlan plan_;
+  const NetworkMap* map_;
   std::uint32_t seeds_;
   Rng rng_;
   std::uint64_t salt_;

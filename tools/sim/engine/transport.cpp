@@ -9,6 +9,11 @@ namespace boato::sim {
 namespace {
 constexpr Duration dial_timeout = std::chrono::milliseconds{500};
 constexpr Duration look_every = std::chrono::milliseconds{20};
+
+Duration time_in_lane(Lane lane, std::size_t bytes) {
+  return Duration{lane.bytes_per_s == 0 ? 0
+                                        : static_cast<std::int64_t>(bytes * 1'000'000 / lane.bytes_per_s)};
+}
 }  // namespace
 
 Address address_of(std::uint32_t peer) {
@@ -354,33 +359,41 @@ Transport::Waiting Transport::waiting(std::uint32_t connection, std::uint8_t end
   return result;
 }
 
-Duration Transport::time_on_way_out(std::uint32_t peer, std::size_t bytes) const {
-  const std::uint64_t bandwidth = conditions_.bandwidth_of(peer);
-  return Duration{bandwidth == 0 ? 0 : static_cast<std::int64_t>(bytes * 1'000'000 / bandwidth)};
+void Transport::count_sent(std::uint32_t connection, std::uint8_t end, const Carried& frame) {
+  const std::size_t line = std::size_t{connection} * 2 + end;
+  if (sent_bytes_.size() <= line) sent_bytes_.resize(line + 1);
+  sent_bytes_[line] += std::uint64_t{frame.envelope_bytes} + frame.body_bytes + frame.overhead_bytes;
+  host_.carried(frame);
+  ++counters_.frames;
+}
+
+Lane Transport::lane_of(std::uint32_t line) const {
+  const Connection& c = connections_[line / 2];
+  return conditions_.lane(c.peer[line % 2], c.peer[1 - line % 2]);
 }
 
 void Transport::depart(Time now, std::uint32_t connection, std::uint8_t end, std::uint32_t slot,
                        std::size_t bytes) {
-  const std::uint32_t peer = connections_[connection].peer[end];
-  const bool busy = way_out_.busy(peer);
-  if (!busy && conditions_.bandwidth_of(peer) == 0) return travel(now, slot);
+  const Lane lane = lane_of(connection * 2 + end);
+  if (!is_narrow(lane)) return travel(now, slot);
   const Slot& s = slots_[slot];
-  const Duration takes = time_on_way_out(peer, bytes);
+  const Duration takes = time_in_lane(lane, bytes);
   if (s.what == Slot::What::frame && s.flow == Flow::control) {  // overtakes, as in the records of a link
-    if (busy) way_out_.hold_up(peer, takes);
+    if (way_out_.busy(lane.id)) way_out_.hold_up(lane.id, takes);
     return travel(now + takes, slot);
   }
-  if (way_out_.push(now, peer, {slot, connection * 2 + end, s.flow, bytes}))
-    heap_.plan(now + takes, Happening::leaves, peer);
+  if (way_out_.push(now, lane.id, {slot, connection * 2 + end, s.flow, bytes}))
+    heap_.plan(now + takes, Happening::leaves, lane.id);
   plan_look(now, connection, end);
 }
 
-void Transport::on_leaves(Time now, std::uint32_t peer) {
-  travel(now, way_out_.pop(peer).slot);
-  while (way_out_.busy(peer)) {
-    const Duration takes = time_on_way_out(peer, way_out_.front(peer).bytes) + way_out_.take_held_up(peer);
-    if (takes > Duration{0}) return heap_.plan(now + takes, Happening::leaves, peer);
-    travel(now, way_out_.pop(peer).slot);
+void Transport::on_leaves(Time now, std::uint32_t lane) {
+  travel(now, way_out_.pop(lane).slot);
+  while (way_out_.busy(lane)) {
+    const WayOut::Piece& next = way_out_.front(lane);
+    const Duration takes = time_in_lane(lane_of(next.line), next.bytes) + way_out_.take_held_up(lane);
+    if (takes > Duration{0}) return heap_.plan(now + takes, Happening::leaves, lane);
+    travel(now, way_out_.pop(lane).slot);
   }
 }
 

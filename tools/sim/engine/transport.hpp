@@ -82,7 +82,7 @@ class Transport {
   virtual void on_arrival(Time now, std::uint32_t slot) = 0;
   void on_stage(Time now, std::uint32_t slot);
   virtual void on_look(Time now, std::uint32_t key) = 0;
-  void on_leaves(Time now, std::uint32_t peer);
+  void on_leaves(Time now, std::uint32_t lane);
 
   // --- for faults
   // The process of a peer has ended. Silent: nobody resets its connections, as when power is lost.
@@ -105,6 +105,9 @@ class Transport {
   [[nodiscard]] std::array<std::uint32_t, 2> ends(LinkId link) const {
     return connections_[link.raw() - 1].peer;
   }
+  // The bytes of all frames so far, by connection * 2 + sending end. Silent connections at the end are
+  // missing.
+  [[nodiscard]] const std::vector<std::uint64_t>& sent_bytes() const { return sent_bytes_; }
   // The most bytes that waited in one direction of one link so far.
   [[nodiscard]] std::size_t waiting_peak() const { return waiting_peak_; }
   // The way from an arrival to its peer, for prefetching.
@@ -170,7 +173,10 @@ class Transport {
     [[nodiscard]] std::size_t data() const;
   };
   [[nodiscard]] Waiting waiting(std::uint32_t connection, std::uint8_t end);
-  [[nodiscard]] bool way_out_busy(std::uint32_t peer) const { return way_out_.busy(peer); }
+  // Whether a frame has to pass the lane's queue.
+  [[nodiscard]] bool is_narrow(Lane lane) const { return lane.bytes_per_s != 0 || way_out_.busy(lane.id); }
+  // Counts a frame that this end sends, and reports it to the host.
+  void count_sent(std::uint32_t connection, std::uint8_t end, const Carried& frame);
   void plan_look(Time now, std::uint32_t connection, std::uint8_t end);
   // To the core, with what was refused since it was told last.
   void tell_backlog(std::uint32_t connection, std::uint8_t end, std::size_t reliable, std::size_t repair);
@@ -193,7 +199,8 @@ class Transport {
     std::array<std::size_t, flows> bytes{};
     Time since{};
   };
-  [[nodiscard]] Duration time_on_way_out(std::uint32_t peer, std::size_t bytes) const;
+  // `line` is connection * 2 + sending end.
+  [[nodiscard]] Lane lane_of(std::uint32_t line) const;
   void step(Time now, std::uint32_t slot);
   void forget_stalled(std::uint32_t connection);
   std::uint64_t salt_;
@@ -202,6 +209,7 @@ class Transport {
   std::map<Address, std::uint32_t> routes_;
   std::optional<Address> local_address_;
   WayOut way_out_;
+  std::vector<std::uint64_t> sent_bytes_;
   std::size_t waiting_peak_ = 0;
 };
 

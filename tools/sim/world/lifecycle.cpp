@@ -12,18 +12,21 @@ constexpr Duration leaving_time = std::chrono::seconds{1};
 
 }  // namespace
 
-std::uint32_t Lifecycle::add_peer() {
+std::uint32_t Lifecycle::add_peer(std::optional<Rng> key) {
   const std::uint32_t index = cluster_.network.add_peer();
   cluster_.subscriptions.add_peer();
   if (const std::uint32_t sites = cluster_.options.sites; sites > 0)
     cluster_.peers[index].set_attribute({wire::site_attribute, std::int64_t{index % sites}});
-  replace_key(index);
+  set_key(index, key ? *key : cluster_.rng.fork("peer"));
   return index;
 }
 
 void Lifecycle::replace_key(std::uint32_t index) {
-  if (cluster_.peers[index].up()) return;
-  cluster_.peers.generate_key(index, cluster_.rng.fork("peer"));
+  if (!cluster_.peers[index].up()) set_key(index, cluster_.rng.fork("peer"));
+}
+
+void Lifecycle::set_key(std::uint32_t index, Rng key) {
+  cluster_.peers.generate_key(index, key);
   checkers_.on_new_key(cluster_.peers[index]);
 }
 

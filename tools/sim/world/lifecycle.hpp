@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 
 namespace boato::sim {
@@ -32,8 +33,8 @@ class Lifecycle {
   // topics.
   void set_engine_factory(EngineFactory factory) { engine_factory_ = std::move(factory); }
 
-  // The new peer is down.
-  std::uint32_t add_peer();
+  // The new peer is down. It gets a random key, or the one that SimPeer::generate_key derives from `key`.
+  std::uint32_t add_peer(std::optional<Rng> key = {});
   void make_leaf(std::uint32_t index) { cluster_.peers[index].make_leaf(); }
   // For the settings of a machine that is down.
   [[nodiscard]] SimPeer& machine(std::uint32_t index) { return cluster_.peers[index]; }
@@ -63,6 +64,7 @@ class Lifecycle {
   void heal();
 
  private:
+  void set_key(std::uint32_t index, Rng key);
   void end_process(SimPeer& peer, bool power_loss);
 
   Cluster& cluster_;
