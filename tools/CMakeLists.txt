@@ -54,6 +54,7 @@ set(sim_sources
   sim/monitors/baseline_view.cpp
   sim/monitors/failure_monitor.cpp
   sim/monitors/first_hop_monitor.cpp
+  sim/monitors/link_meter.cpp
   sim/monitors/monitors.cpp
   sim/monitors/overlay_survey.cpp
   sim/mutation/mutants.cpp
@@ -99,7 +100,21 @@ set(sim_sources
   sim/runner/run.cpp
   sim/runner/scenario.cpp
   sim/runner/scenario_text.cpp
+  sim/runner/summary.cpp
   sim/runner/timeline.cpp
+  sim/whatif/bottlenecks.cpp
+  sim/whatif/damage.cpp
+  sim/whatif/delay_table.cpp
+  sim/whatif/delivery_tally.cpp
+  sim/whatif/deployment.cpp
+  sim/whatif/dial_rules.cpp
+  sim/whatif/forecast.cpp
+  sim/whatif/layout.cpp
+  sim/whatif/load_plan.cpp
+  sim/whatif/loss.cpp
+  sim/whatif/survey.cpp
+  sim/whatif/what_if.cpp
+  sim/whatif/workload.cpp
   sim/world/crash_triggers.cpp
   sim/world/effect_sink.cpp
   sim/world/history_clients.cpp
@@ -198,12 +213,13 @@ boato_unit(boato_topo print topo/print.cpp)
 if(sim_sources)
   add_library(boato_sim STATIC ${sim_sources} $<TARGET_OBJECTS:boato_engine>)
   target_include_directories(boato_sim PUBLIC ${PROJECT_SOURCE_DIR})
-  target_link_libraries(boato_sim PUBLIC boato boato_topo PRIVATE boato_warnings PkgConfig::utf8proc)
+  target_link_libraries(boato_sim PUBLIC boato boato_topo PRIVATE boato_warnings PkgConfig::utf8proc nlohmann_json::nlohmann_json)
   boato_unity(boato_sim)
   boato_unit(boato_sim tools_sim_world sim/cluster sim/monitors)
   boato_unit(boato_sim tools_sim_checkers sim/metrics sim/oracles)
   boato_unit(boato_sim tools_sim_baselines sim/engine sim/mutation)
   boato_unit(boato_sim tools_sim_campaign sim/engine/full_transport.cpp)
+  boato_unit(boato_sim tools_sim_json sim/whatif/forecast.cpp sim/whatif/survey.cpp)
   boato_join_units(boato_sim tools_sim_world tools_sim_checkers tools_sim_runner)
   boato_precompile(boato_sim)
   boato_precompile_parts(boato_sim tools/sim/engine/transport.hpp)
@@ -232,7 +248,10 @@ endfunction()
 if(sim_program_sources)
   add_executable(boato-sim ${sim_program_sources})
   target_link_libraries(boato-sim PRIVATE boato_sim boato_warnings)
-  target_compile_definitions(boato-sim PRIVATE BOATO_SCENARIOS="${PROJECT_SOURCE_DIR}/tools/sim/scenarios")
+  # The path is relative to the program, so that an installed tree may be moved.
+  file(RELATIVE_PATH installed_scenarios ${CMAKE_INSTALL_FULL_BINDIR} ${CMAKE_INSTALL_FULL_DATADIR}/boato/scenarios)
+  target_compile_definitions(boato-sim PRIVATE BOATO_SCENARIOS="${PROJECT_SOURCE_DIR}/tools/sim/scenarios"
+    BOATO_INSTALLED_SCENARIOS="${installed_scenarios}")
 endif()
 if(TARGET boato_host)
   add_executable(boato-bench ${bench_program_sources})

@@ -73,6 +73,8 @@ class Packages(LabTest):
             self.addCleanup(self.call, "dpkg", "--purge", "boato")
         else:
             self.call("dpkg-deb", "--extract", self.packed("*.deb"), root)
+        self.assertIn(f"{root}/usr/share/boato/scenarios", self.call(f"{root}/usr/bin/boato", "sim", "--help"))
+        self.assertIn("quiet-1000", self.call(f"{root}/usr/bin/boato", "sim", "list"))
         with tarfile.open(self.packed("*.tar.gz")) as tar:
             files = {name.partition("/")[2] for name in tar.getnames()}
             notices = tar.extractfile(f"{tar.getnames()[0]}/lib/boato/copyright").read().decode()
@@ -84,6 +86,7 @@ class Packages(LabTest):
             {
                 "bin/boato",
                 "bin/boato-topo",
+                "share/boato/scenarios/quiet-1000.sim",
                 "share/man/man1/boato-access.1.gz",
                 "share/man/man5/boato.toml.5.gz",
                 "share/bash-completion/completions/boato",

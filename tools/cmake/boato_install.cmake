@@ -35,6 +35,12 @@ foreach(program IN ITEMS boato_node boato-sim boato-bench boato-topo boato-check
   endif()
 endforeach()
 
+if(TARGET boato-sim)
+  # The sub-folders serve only the project's own tests.
+  install(DIRECTORY tools/sim/scenarios DESTINATION ${CMAKE_INSTALL_DATADIR}/boato COMPONENT scenarios
+    PATTERN mutants EXCLUDE PATTERN regressions EXCLUDE)
+endif()
+
 if(TARGET boato_node)
   set(extras ${PROJECT_SOURCE_DIR}/tools/package)
   install(FILES ${extras}/boato.bash DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions RENAME boato)

@@ -68,7 +68,7 @@ FOLDERS = {
     "node/host": ["base", "config", "net", "storage", "inspect", ".", "api", "topology", "backup"],
     "node": ["format", "config", "health", "server/base", "server/hub", "server/messaging", "server/admin", "server/socket",
              "server/process", "http", "cli", "commands", "."],
-    "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "process", "queues", "names", "identity", "programs", "campaign", "mutation", "."],
+    "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "process", "queues", "names", "identity", "programs", "whatif", "campaign", "mutation", "."],
 }
 
 # In these folders a header and its source count as one file, so classes that call each other form a loop.

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 // The program boato-sim: plays scenarios, swarms of seeds and planted faults, and draws worlds.
 // Exit codes: 0 all held, 2 wrong usage or a scenario that does not parse, 7 a gate or an oracle failed.
+#include "node/util/printable.hpp"
 #include "overlay/base/mutant.hpp"
 #include "tools/sim/campaign/gate_play.hpp"
 #include "tools/sim/campaign/gate_table.hpp"
 #include "tools/sim/campaign/swarm_play.hpp"
 #include "tools/sim/mutation/mutants.hpp"
 #include "tools/sim/runner/run.hpp"
+#include "tools/sim/whatif/what_if.hpp"
 #include "tools/sim/world/world_graph.hpp"
 #include "tools/topo/print.hpp"
 #include "tools/topo/svg.hpp"
@@ -48,12 +50,13 @@ void on_abort(int) {
   _exit(exit_failed);
 }
 
+// An installed program prefers its own scenarios, because the source tree may have changed since.
 std::string default_folder() {
   std::error_code ignored;
+  const auto program = std::filesystem::read_symlink("/proc/self/exe", ignored);
   for (const std::filesystem::path& folder :
-       {std::filesystem::path{BOATO_SCENARIOS},
-        std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path() / "../share/boato/scenarios"})
-    if (std::filesystem::is_directory(folder, ignored)) return folder.string();
+       {program.parent_path() / BOATO_INSTALLED_SCENARIOS, std::filesystem::path{BOATO_SCENARIOS}})
+    if (std::filesystem::is_directory(folder, ignored)) return folder.lexically_normal().string();
   return "tools/sim/scenarios";
 }
 
@@ -82,7 +85,9 @@ class Progress {
 
 struct Options {
   std::string folder = default_folder();
-  std::string scenario;
+  std::string scenario, topology;
+  std::uint32_t scale = 1;
+  std::vector<std::string> lose;
   std::uint64_t seed = 1, from = 1, seeds = 100;
   std::uint32_t peers = 0;
   unsigned jobs = 1;
@@ -159,10 +164,25 @@ int play(const Options& o) {
   Run run{*scenario, run_options};
   const Report report = run.finish();
   progress.done();
-  std::cout << (o.json ? to_json(report) + "\n" : to_text(report));
+  std::cout << (o.json ? to_json(report) + "\n" : summary_text(report) + "\n" + to_text(report));
   if (report.good()) return 0;
   std::cerr << "failed; replay: " << command_for(o) << "\n";
   return exit_failed;
+}
+
+int forecast(const Options& o) {
+  const auto survey = load_survey(o.topology);
+  if (!survey) return fail_usage(boato::printable(survey.error().detail));
+  set_replay("the same command");
+  Progress progress{!o.quiet};
+  const auto result = simulate(*survey, {o.seed, o.scale, o.lose, std::ref(progress)});
+  progress.done();
+  if (!result) {
+    fail_usage(boato::printable(result.error().detail));
+    return result.error().code == boato::Errc::internal ? exit_failed : exit_usage;
+  }
+  std::cout << (o.json ? to_json(*result) + "\n" : to_text(*result));
+  return 0;
 }
 
 int swarm(const Options& o) {
@@ -348,6 +368,7 @@ int main(int argc, char** argv) {
       "  boato-sim run quiet-1000                       run one, and print its figures and gates\n"
       "  boato-sim run quiet-1000 --baselines           compare with flooding and Plumtree\n"
       "  boato-sim run churn --seed 8123 --peers 64     use another seed and fewer peers\n"
+      "  boato-sim run --topology net.json --scale 10   simulate a real overlay with ten times the nodes\n"
       "  boato-sim swarm --seeds 200                    run 200 random scenarios with random faults\n"
       "  boato-sim topo quiet-1000 --at 30s > world.svg draw the overlay and the path of one event\n"
       "  boato-sim gates                                measure every performance goal\n"
@@ -358,8 +379,20 @@ int main(int argc, char** argv) {
   app.add_option("--folder", o.folder, "Folder with the scenario files")->capture_default_str();
 
   auto* list_command = app.add_subcommand("list", "List the scenarios");
-  auto* run_command = app.add_subcommand("run", "Run one scenario");
-  run_command->add_option("scenario", o.scenario, "Scenario name, or a path to a .sim file")->required();
+  auto* run_command = app.add_subcommand("run", "Run one scenario, or a model of a real overlay");
+  run_command->add_option("scenario", o.scenario, "Scenario name, or a path to a .sim file");
+  auto* topology_option =
+      run_command
+          ->add_option("--topology", o.topology, "Simulate the output of 'boato topo json'; - is stdin")
+          ->type_name("FILE");
+  run_command->add_option("--scale", o.scale, "With --topology: every peer exists N times, with its load")
+      ->type_name("N")
+      ->check(CLI::Range(std::size_t{1}, simulated_peers_max))
+      ->needs(topology_option);
+  run_command->add_option("--lose", o.lose, "With --topology: this node or site loses power; may be repeated")
+      ->type_name("NAME")
+      ->allow_extra_args(false)
+      ->needs(topology_option);
   run_command->add_option("--seed", o.seed, "Seed for all random choices")->capture_default_str();
   run_command->add_option("--peers", o.peers, "Override the number of peers");
   run_command->add_flag("--json", o.json, "One JSON object instead of text");
@@ -368,7 +401,12 @@ int main(int argc, char** argv) {
   run_command->add_flag("--trace", o.trace, "Print every effect of every peer");
   run_command->add_flag("--show", o.show, "Print the scenario and stop");
   run_command->add_flag("--quiet", o.quiet, "No progress on stderr");
-  run_command->footer("Example: boato-sim run loss-crash-1000 --seed 7 --json | jq .figures.lost");
+  run_command->footer(
+      "Examples:\n"
+      "  boato-sim run loss-crash-1000 --seed 7 --json | jq .figures.lost\n"
+      "  boato topo json | boato-sim run --topology - --scale 10\n"
+      "  boato-sim run --topology net.json --lose gateway-1 --lose site:east\n"
+      "With --topology, the exit code is 0 even if events are lost or the overlay splits.");
 
   auto* swarm_command = app.add_subcommand("swarm", "Run random scenarios, one per seed");
   swarm_command->add_option("--seeds", o.seeds, "Number of seeds")->capture_default_str();
@@ -472,6 +510,9 @@ int main(int argc, char** argv) {
                       "Skip the join phase: use one seed per 1,000 peers and preload the rosters");
   }
 
+  topology_option->excludes("scenario", "--peers", "--baselines", "--trace", "--show", "--large",
+                            "--introduced");
+
   auto* figures_command = app.add_subcommand("figures", "List the figures that gates may name");
 
   try {
@@ -484,6 +525,9 @@ int main(int argc, char** argv) {
   if ((o.queues || o.names || o.programs) && swarm_command->count("--peers") == 0) o.range = "4-12";
   std::signal(SIGABRT, on_abort);
   if (*list_command) return list(o);
+  if (*topology_option) return forecast(o);
+  if (*run_command && run_command->count("scenario") == 0)
+    return fail_usage("run needs a scenario ('boato-sim list' names them), or --topology FILE");
   if (*run_command) return play(o);
   if (*swarm_command) return swarm(o);
   if (*topo_command) return topo(o);

@@ -181,6 +181,17 @@ void Run::measure_idle(Figures& f) {
              static_cast<double>(idle_rounds_)));
 }
 
+void Run::summarise(Summary& summary) {
+  const Ghost& ghost = world_->checkers().ghost();
+  const Collector& collector = world_->monitors().collector();
+  summary.events = ghost.events();
+  summary.expected = ghost.owed();
+  summary.delivered = ghost.owed() - ghost.lost();
+  summary.set_timing(collector.latency(), collector.hops());
+  summary.set_load(link_rates_,
+                   [this](std::uint32_t peer) { return std::string{world_->peer(peer).self().name}; });
+}
+
 void Run::measure(Report& report) {
   World& w = *world_;
   Figures& f = report.figures;
@@ -276,6 +287,7 @@ void Run::measure(Report& report) {
   f.set("deliveries_rate", static_cast<double>(ghost.deliveries()) / std::max(real_seconds_, 1e-9));
   f.set("happenings_rate", static_cast<double>(w.happenings()) / std::max(core_seconds_, 1e-9));
   f.set("memory_peak", static_cast<double>(usage.ru_maxrss) * 1024);
+  summarise(report.summary);
   measure_spread(f);
   measure_load(f);
   measure_trouble(f);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "node/util/join_texts.hpp"
 #include "tools/sim/baselines/comparison.hpp"
 #include "tools/sim/runner/run.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdio>
 
@@ -29,7 +31,35 @@ std::string in_quotes(std::string_view text) {
   return out + "\"";
 }
 std::string when(Time t) { return number_text(static_cast<double>(t.time_since_epoch().count()) / 1e6); }
+
+// Empty if the scenario has neither a restart nor a partition.
+std::string recovery_text(const Figures& figures) {
+  constexpr double not_at_all_s = 1e9;
+  const auto time = [&](std::string_view figure) {
+    return rounded_time(Duration{static_cast<Duration::rep>(figures.get(figure) * 1e6)});
+  };
+  std::vector<std::string> parts;
+  if (figures.get("rejoined_part") > 0)
+    parts.push_back("restarted nodes are ready within " + time("rejoin_worst"));
+  if (figures.get("reunited") >= not_at_all_s)
+    parts.emplace_back("the overlay stays split after the partition");
+  else if (figures.get("caught_up") > 0)
+    parts.push_back("subscribers catch up " + time("caught_up") + " after the partition");
+  return join_texts(parts, "; ");
+}
 }  // namespace
+
+std::string summary_text(const Report& r) {
+  const auto figure = [&](std::string_view name) { return static_cast<std::uint64_t>(r.figures.get(name)); };
+  std::string out = summary_row("overlay", counted(figure("peers"), "node") + " running at the end");
+  out += summary_rows(r.summary);
+  if (const std::string recovery = recovery_text(r.figures); !recovery.empty())
+    out += summary_row("recovery", recovery);
+  const auto missed = static_cast<std::uint64_t>(std::ranges::count(r.gates, false, &GateResult::held));
+  return out + summary_row("checks", r.good() ? "all passed"
+                                              : "FAILED: " + counted(missed, "missed gate") + ", " +
+                                                    counted(figure("violations"), "broken rule"));
+}
 
 std::string to_text(const Report& r) {
   std::string out = r.scenario + "  seed " + std::to_string(r.seed) + "  trace " + hex(r.trace_hash) + "\n\n";

@@ -99,6 +99,7 @@ Run::Run(Scenario scenario, RunOptions options)
   succession.look_every = std::min(succession.look_every, scenario_.replace_after / 4);
   world_ = std::make_unique<World>(std::move(w));
   if (scenario_.introduced) world_->at(introduce_at, [this] { world_->rosters().introduce_members(); });
+  link_meter_.emplace(world_->cluster());
   opening_ = opening_ends(scenario_) > Duration{0};
   set_up();
 }
@@ -206,7 +207,9 @@ void Run::begin_timeline() {
   world_->monitors().configure({s.baselines || options_.baselines, s.watch_deaths, s.calm, s.trouble});
   for (const TopicPlan& plan : s.topics)
     world_->at(at_time(plan.from), [this] {
-      if (at_first_publish_.total_frames() == 0) at_first_publish_ = world_->monitors().collector().traffic();
+      if (at_first_publish_.total_frames() != 0) return;
+      at_first_publish_ = world_->monitors().collector().traffic();
+      link_meter_.emplace(world_->cluster());
     });
   if (s.idle_until > s.idle_from) {
     world_->at(at_time(s.idle_from), [this] {
@@ -324,6 +327,7 @@ Report Run::finish() {
   const bool stop = world_->checkers().traffic().storm() ||
                     (options_.stop_at_violation && !world_->checkers().verdicts().good());
   publishing_ = world_->monitors().collector().traffic() - at_first_publish_;
+  if (link_meter_) link_rates_ = link_meter_->rates();
   if (!stop) {
     if (split()) restart_seeds();
     world_->heal();

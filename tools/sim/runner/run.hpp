@@ -4,10 +4,12 @@
 
 #include "tools/sim/metrics/figures.hpp"
 #include "tools/sim/runner/scenario.hpp"
+#include "tools/sim/runner/summary.hpp"
 #include "tools/sim/world/world.hpp"
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -32,6 +34,7 @@ struct Report {
   std::string scenario;
   std::uint64_t seed = 0;
   std::uint64_t trace_hash = 0;
+  Summary summary;
   Figures figures;
   bool baselines = false;  // their figures are there
   std::vector<GateResult> gates;
@@ -44,6 +47,8 @@ struct Report {
   std::vector<std::pair<std::string, std::uint64_t>> notes;
   [[nodiscard]] bool good() const;
 };
+// A few lines for a user. to_text() has all figures.
+[[nodiscard]] std::string summary_text(const Report& report);
 [[nodiscard]] std::string to_text(const Report& report);
 [[nodiscard]] std::string to_json(const Report& report);
 
@@ -86,6 +91,7 @@ class Run {
   [[nodiscard]] Filter filter_around(std::uint32_t peer, double part);
   // measure.cpp
   void measure(Report& report);
+  void summarise(Summary& summary);
   void measure_spread(Figures& figures);
   void measure_load(Figures& figures);
   void measure_trouble(Figures& figures);
@@ -97,7 +103,9 @@ class Run {
   Rng rng_;
   std::unique_ptr<World> world_;
   std::vector<TopicOf> topics_;
-  std::set<std::uint32_t> absent_;  // Crashed peers that return at a planned time.
+  std::set<std::uint32_t> absent_;       // Crashed peers that return at a planned time.
+  std::optional<LinkMeter> link_meter_;  // It starts again at the first publish.
+  std::vector<LinkRate> link_rates_;     // at the end of `duration`
   Traffic at_first_publish_;
   Traffic publishing_;                                // from the first publish to the end of `duration`
   Traffic idle_;                                      // within the window `idle`, once that is over
