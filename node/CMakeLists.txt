@@ -212,6 +212,7 @@ set(host_sources
   host/topology/verdict.cpp
   host/topology/weak_points.cpp
   loop/loop.cpp
+  loop/worker_pool.cpp
 )
 if(BOATO_STORE)
   list(APPEND host_sources host/storage/host_store.cpp host/storage/store_reads.cpp)
@@ -285,7 +286,6 @@ set(control_sources
   server/base/passed_files.cpp
   server/base/request_schema.cpp
   server/base/topic_lookup.cpp
-  server/base/worker_pool.cpp
   server/hub/group_memberships.cpp
   server/hub/hub.cpp
   server/hub/peer_names.cpp

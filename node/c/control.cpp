@@ -3,9 +3,11 @@
 
 #include "node/c/handles.hpp"
 #include "node/format/item_json.hpp"
+#include "node/host/base/process.hpp"
 #include "node/server/base/request_fields.hpp"
 #include "node/server/base/request_schema.hpp"
 #include "node/util/json_parser.hpp"
+#include "node/util/start_threads.hpp"
 #include "node/util/units.hpp"
 
 #include <poll.h>
@@ -106,7 +108,9 @@ Result<FileHandle> Control::connect() {
   if (!scheduler_) {
     auto loop = Loop::make();
     if (!loop) return exhausted;
-    scheduler_.emplace(hub_, std::move(loop));
+    const SignalBlock blocked;
+    if (const auto started = start_threads([&] { scheduler_.emplace(hub_, std::move(loop)); }); !started)
+      return started.error();
   }
   std::array<int, 2> ends{};
   if (::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0) return exhausted;

@@ -4,6 +4,7 @@
 #include "node/engine/api/compactor.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/base/waits.hpp"
+#include "node/util/start_threads.hpp"
 #include "node/util/units.hpp"
 
 #include <sodium.h>
@@ -45,6 +46,7 @@ Host::~Host() {
     engine_->end();
     engine_->release();
   }
+  timer_.reset();
   loop_.reset();
 }
 
@@ -69,12 +71,12 @@ Result<void> Host::load_rules() {
 
 Result<void> Host::start() {
   loop_ = Loop::make({common_, &common_->inbox}, [this] { engine_->read_clock(); });
-  if (!loop_) return Error{Errc::internal, "the event loop could not be created"};
+  if (!loop_) return Error{Errc::too_large, "the process has run out of file descriptors (ulimit -n)"};
   auto store = open_own_store(parts_, own_);
   if (!store) return store.error();
   Engine& engine = engine_.emplace(common_, engine_settings(), own_.self(), *records_, Rng{seed()});
   const auto remembers_peers =
-      persistence_.emplace(parts_, core(), engine.log(), std::move(*store)).load(now(), loop_->native());
+      persistence_.emplace(parts_, core(), engine.log(), std::move(*store)).load(now(), *loop_);
   if (!remembers_peers) return remembers_peers.error();
   if (auto loaded = load_rules(); !loaded) return loaded;
 
@@ -96,8 +98,10 @@ Result<void> Host::start() {
 
   // The timer only causes a turn. It counts whole milliseconds, so it may fire just before its time.
   timer_ = loop_->after(TickPace::brisk_interval, [this] { armed_ = never; });
-  loop_->start([this] { run(); });
-  return {};
+  return start_threads([this] {
+    loop_->start([this] { run(); });
+    common_->delivery_thread->start();
+  });
 }
 
 void Host::run() {
@@ -112,9 +116,14 @@ void Host::run() {
   // An executor is the application's code. It may need a lock that the publishing thread holds.
   DeliveryThread& delivery = *common_->delivery_thread;
   delivery.assist(common_->loop);
-  common_->loop.run(loop_->native(), loop_->native_wake(), turns,
-                    {[&] { return delivery.has_loop_handlers(); }, [&] { delivery.run_loop_handlers(); }},
-                    !delivery.has_executor());
+  const auto divert_handlers = [&](const Error& why) {
+    engine_->log().line(now(), LinkId{}, "on_loop.unavailable", {.level = "warn", .reason = why.detail});
+    delivery.end_loop_handlers();
+  };
+  common_->loop.run(
+      loop_->native(), loop_->native_wake(), turns,
+      {[&] { return delivery.has_loop_handlers(); }, [&] { delivery.run_loop_handlers(); }, divert_handlers},
+      !delivery.has_executor());
   delivery.end_loop_handlers();
   end();
 }

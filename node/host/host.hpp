@@ -27,7 +27,7 @@ class Host {
   Host& operator=(const Host&) = delete;
 
   // --- any thread
-  // Binds the addresses and starts the thread. Errors: unreachable.
+  // Binds the addresses and starts the threads. Errors: unreachable, too_large (a limit of the process).
   Result<void> start();
   Result<void> ready(Duration within) { return join_gate_.wait(within); }
   // Closes the peer within `within`, waits for the loop thread and joins it.

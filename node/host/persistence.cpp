@@ -41,7 +41,7 @@ Result<std::unique_ptr<DiskStore>> open_own_store(const HostParts& parts, OwnDes
   return std::unique_ptr<DiskStore>{};
 }
 
-Result<bool> Persistence::load(Time now, uv_loop_t& loop) {
+Result<bool> Persistence::load(Time now, Loop& loop) {
   if (store_) {
     core_.recover(now, std::move(store_->state()), store_->ensure_created());
     store_->start({[this](const Persisted& answer) { core_.on_persisted(monotonic_now(), answer); },
@@ -59,7 +59,7 @@ Result<bool> Persistence::load(Time now, uv_loop_t& loop) {
   return remembers_peers;
 }
 
-Result<bool> Persistence::open_catalog(Time now, uv_loop_t& loop) {
+Result<bool> Persistence::open_catalog(Time now, Loop& loop) {
   if (parts_.catalog_path.empty()) return false;
   auto catalog = read_catalog(parts_.catalog_path);
   if (!catalog) return catalog.error();

@@ -22,7 +22,7 @@ class Persistence final : public StorePort {
       : parts_{parts}, core_{core}, log_{log}, store_{std::move(store)} {}
 
   // Passes the stored state to the core. True: the catalog names former neighbours.
-  Result<bool> load(Time now, uv_loop_t& loop);
+  Result<bool> load(Time now, Loop& loop);
   void persist(Persist&& batch) override { store_->persist(std::move(batch)); }
   void read(const ReadWish& wish) override { store_->read(wish); }
   bool store_state(Time now) override;
@@ -44,7 +44,7 @@ class Persistence final : public StorePort {
   }
 
  private:
-  Result<bool> open_catalog(Time now, uv_loop_t& loop);
+  Result<bool> open_catalog(Time now, Loop& loop);
   void on_read(const DiskStore::Read& read);
 
   const HostParts& parts_;

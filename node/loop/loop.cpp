@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/loop/loop.hpp"
 
+#include "node/util/file_handle.hpp"
+#include "node/util/start_threads.hpp"
+
+#include <sys/eventfd.h>
+
 #include <algorithm>
+#include <array>
 
 namespace boato {
 namespace {
@@ -24,10 +30,13 @@ struct HandleTask {
   }
 };
 
-struct PoolJob {
-  uv_work_t uv{};
-  Loop::Task task;
-};
+// libuv aborts the process if its first loop cannot create a pipe.
+bool has_descriptors_for_a_loop() {
+  std::array<FileHandle, 6> probes;
+  return std::ranges::all_of(probes, [](FileHandle& probe) {
+    return static_cast<bool>(probe = FileHandle{::eventfd(0, EFD_CLOEXEC)});
+  });
+}
 
 std::uint64_t timer_milliseconds(Duration duration) {
   return static_cast<std::uint64_t>(
@@ -40,7 +49,7 @@ Loop& loop_of(const uv_loop_t* native) { return *static_cast<Loop*>(native->data
 
 std::unique_ptr<Loop> Loop::make(std::shared_ptr<Inbox> inbox, Task on_wake) {
   std::unique_ptr<Loop> made{new Loop{std::move(inbox), std::move(on_wake)}};
-  if (uv_loop_init(&made->loop_) != 0) return nullptr;
+  if (!has_descriptors_for_a_loop() || uv_loop_init(&made->loop_) != 0) return nullptr;
   made->open_ = true;
   made->loop_.data = made.get();
   uv_async_init(&made->loop_, &made->async_, [](uv_async_t* async) {
@@ -83,6 +92,7 @@ void Loop::stop_if_due() {
 
 void Loop::close() {
   if (!std::exchange(open_, false)) return;
+  workers_.stop();
   inbox_->discard();
   std::exchange(deferred_, {}).clear();
   for (void* handle : std::initializer_list<void*>{&async_, &idle_, &check_})
@@ -151,19 +161,21 @@ void Loop::spawn(Async<> body) {
 }
 
 // A stopping loop starts no job. Its coroutine stays suspended until it is cancelled.
-void Loop::queue_work(Task job) {
+void Loop::run_job(Task job, Task done) {
   if (stopping_) return;
   ++jobs_;
-  auto* queued = new PoolJob{{}, std::move(job)};
-  queued->uv.data = queued;
-  uv_queue_work(
-      &loop_, &queued->uv, [](uv_work_t* request) { static_cast<PoolJob*>(request->data)->task(); },
-      [](uv_work_t* request, int) {
-        const std::unique_ptr<PoolJob> ended{static_cast<PoolJob*>(request->data)};
-        Loop& self = loop_of(request->loop);
-        --self.jobs_;
-        self.stop_if_due();
-      });
+  Task whole = [this, job = std::move(job), done = std::move(done)] {
+    job();
+    inbox_->post([this, done] {
+      --jobs_;
+      if (done) done();
+      stop_if_due();
+    });
+  };
+  if (start_threads([this] { workers_.keep_one_thread(); }))
+    workers_.submit(std::move(whole));
+  else
+    whole();
 }
 
 Async<> Loop::sleep(Duration delay) {

@@ -5,6 +5,7 @@
 #include <boato/types.hpp>
 
 #include "node/loop/inbox.hpp"
+#include "node/loop/worker_pool.hpp"
 #include "node/util/async.hpp"
 
 #include <uv.h>
@@ -75,6 +76,7 @@ class Loop {
 
   // --- The owner's thread. Before start() and after stop() that thread counts as the loop thread.
   // The thread runs `body`, which drives native() itself. Without a body it runs the loop until stop().
+  // It throws as std::thread does; see start_threads().
   void start(Task body = {});
   [[nodiscard]] bool started() const { return thread_.joinable(); }
   // Waits until the body has returned.
@@ -89,7 +91,7 @@ class Loop {
   // --- Loop thread
   [[nodiscard]] uv_loop_t& native() { return loop_; }
   [[nodiscard]] uv_async_t& native_wake() { return async_; }
-  // Waits for libuv's pending requests, and releases its descriptors. Only join() may follow.
+  // Waits for the running jobs, and releases libuv's descriptors. Only join() may follow.
   void close();
 
   // Turns a function for this thread into one that any thread may call. The arguments are copied.
@@ -113,6 +115,10 @@ class Loop {
   // Changes the events of a handle of watch(): UV_READABLE, UV_WRITABLE, both or none.
   static void set_events(const Handle& watch, int events);
 
+  // Runs `job` on one of at most four threads, or at once if none can be started. `done` follows on the loop
+  // thread, unless the loop has ended.
+  void run_job(Task job, Task done = {});
+
   // Starts the coroutine at the end of this iteration. `done` gets its result, unless the loop stops first.
   template <class T, class Done>
   void spawn(Async<T> body, Done done) {
@@ -128,12 +134,11 @@ class Loop {
     begin(result.callback());
     co_return co_await result;
   }
-  // Runs `job` on libuv's thread pool. It is for computation: the pool has four threads, so a job never
-  // waits.
+  // Like run_job(). It is for computation: there are few threads, so a job never waits.
   template <class Job, class T = std::invoke_result_t<Job>>
   Async<T> work(Job job) {
     AwaitedCallback<T> result{inbox_};
-    queue_work([&job, done = result.callback()] { done(job()); });
+    run_job([&job, done = result.callback()] { done(job()); });
     co_return co_await result;
   }
   Async<> sleep(Duration delay);
@@ -143,7 +148,6 @@ class Loop {
  private:
   Loop(std::shared_ptr<Inbox> inbox, Task on_wake) : inbox_{std::move(inbox)}, on_wake_{std::move(on_wake)} {}
   Handle timer(Duration delay, Duration repeat, Task task);
-  void queue_work(Task job);
   void run_deferred();
   void stop_if_due();
 
@@ -158,6 +162,7 @@ class Loop {
   const Task on_wake_;
   std::vector<Task> deferred_;
   AsyncSet coroutines_;
+  WorkerPool workers_;  // libuv's own pool aborts the process if it cannot start its threads
   std::thread thread_;
 };
 

@@ -5,6 +5,7 @@
 #include "node/engine/api/machine_replica.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/process.hpp"
+#include "node/util/start_threads.hpp"
 
 #include <thread>
 #include <utility>
@@ -16,7 +17,7 @@ struct Machine::State {
       : replica{std::make_shared<MachineReplica>(std::move(options), peer, publish_waits())},
         has_handler{peer.delivery_thread->has_executor()} {}
 
-  void follow(Subscription subscribed);
+  [[nodiscard]] Result<void> follow(Subscription subscribed);
   void run();
 
   const std::shared_ptr<MachineReplica> replica;
@@ -25,11 +26,11 @@ struct Machine::State {
   std::thread thread;
 };
 
-void Machine::State::follow(Subscription subscribed) {
+Result<void> Machine::State::follow(Subscription subscribed) {
   subscription = std::move(subscribed);
-  if (has_handler) return;
+  if (has_handler) return {};
   const SignalBlock blocked;
-  thread = std::thread{[this] { run(); }};
+  return start_threads([this] { thread = std::thread{[this] { run(); }}; });
 }
 
 void Machine::State::run() {
@@ -71,7 +72,7 @@ Result<Machine> Machine::start(Peer& peer, std::string_view topic, Options optio
   state->replica->begin(std::move(*opened));
   auto subscription = await_call(common, state->replica->subscribe(common, state->has_handler));
   if (!subscription) return subscription.error();
-  state->follow(std::move(*subscription));
+  if (const auto follows = state->follow(std::move(*subscription)); !follows) return follows.error();
   return Machine{std::move(state)};
 }
 
@@ -85,7 +86,8 @@ void Machine::start_async(Peer& peer, std::string_view topic, Options options, D
     start_call<Subscription>(*common, state->replica->subscribe(*common, state->has_handler),
                              [state, callback](Result<Subscription> subscription) {
                                if (!subscription) return complete_at_once(callback, subscription.error());
-                               state->follow(std::move(*subscription));
+                               if (const auto follows = state->follow(std::move(*subscription)); !follows)
+                                 return complete_at_once(callback, follows.error());
                                complete_at_once(callback, Machine{state});
                              });
   };

@@ -147,7 +147,6 @@ Result<Peer> Peer::start(Options options) {
   impl->host = std::make_unique<Host>(std::move(parts));
   const SignalBlock blocked;  // every thread of the peer descends from one that starts here
   if (auto started = impl->host->start(); !started) return started.error();
-  common->delivery_thread->start();
   return Peer{std::move(impl)};
 }
 

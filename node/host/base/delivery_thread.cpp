@@ -31,11 +31,9 @@ class InHandler {
 }  // namespace
 
 void DeliveryThread::start() {
-  {
-    std::lock_guard lock{mutex_};
-    started_ = true;
-  }
+  const std::lock_guard lock{mutex_};
   std::thread{[self = shared_from_this()] { self->run(); }}.detach();
+  started_ = true;
 }
 
 void DeliveryThread::stop(std::chrono::steady_clock::time_point deadline) {

@@ -4,6 +4,7 @@
 #include "node/host/base/process.hpp"
 #include "node/host/base/shared_wait.hpp"
 #include "node/host/base/stand_in.hpp"
+#include "node/util/start_threads.hpp"
 
 #include <poll.h>
 #include <unistd.h>
@@ -25,8 +26,11 @@ void LoopLender::run(uv_loop_t& loop, uv_async_t& wake, Turn turn, Handlers hand
   while (true) {
     uv_run(&loop, UV_RUN_NOWAIT);
     if (!turn_()) break;
-    if (handlers_.due()) {
-      if (!stand_in) stand_in.emplace([this] { this->stand_in(); });
+    if (!stand_in && handlers_.due())
+      if (const auto started = start_threads([&] { stand_in.emplace([this] { this->stand_in(); }); });
+          !started)
+        handlers_.divert(started.error());
+    if (stand_in && handlers_.due()) {
       wakes_at_ms_ = 0;
       idle_ = lend;
       lock.unlock();

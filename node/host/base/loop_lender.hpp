@@ -4,6 +4,8 @@
 // loop.
 #pragma once
 
+#include <boato/result.hpp>
+
 #include <uv.h>
 
 #include <sys/types.h>
@@ -25,6 +27,8 @@ class LoopLender {
   struct Handlers {
     std::function<bool()> due;  // any thread
     std::function<void()> run;
+    // No stand-in can be started. From now on, the handlers must run on another thread.
+    std::function<void(const Error&)> divert{};
   };
 
   // Calls `turn` after each round of callbacks. `wake` belongs to the loop. `lend`: borrow() may succeed.

@@ -10,7 +10,7 @@
 
 namespace boato {
 
-// A name is looked up on a detached thread. getaddrinfo cannot be cancelled, and a thread of libuv's pool
+// A name is looked up on a detached thread. getaddrinfo cannot be cancelled, and a thread of the loop's pool
 // would delay both the end of the loop and the pool's other work.
 class HostName {
  public:

@@ -3,6 +3,7 @@
 
 #include "node/host/base/clock.hpp"
 #include "node/host/storage/nodes_file.hpp"
+#include "node/loop/loop.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/membership/membership.hpp"
 #include "overlay/peer_core.hpp"
@@ -76,10 +77,7 @@ void CatalogKeeper::update(Time now, const PeerCore& core) {
     return;
   }
   writing_ = true;
-  work_.data = this;
-  uv_queue_work(
-      &loop_, &work_, [](uv_work_t* work) { static_cast<CatalogKeeper*>(work->data)->write(); },
-      [](uv_work_t* work, int) { static_cast<CatalogKeeper*>(work->data)->on_written(); });
+  loop_.run_job([this] { write(); }, [this] { on_written(); });
 }
 
 void CatalogKeeper::write() {

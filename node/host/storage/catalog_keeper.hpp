@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Keeps the files `catalog` and `nodes` current. It appends changed declarations to the catalog, and replaces
 // the file when its size has doubled or the neighbours have changed. The catalog goes first, because a vote
-// is dropped when its topic is in the catalog. It writes on libuv's thread pool, one write at a time. Loop
+// is dropped when its topic is in the catalog. It writes on the loop's pool, one write at a time. Loop
 // thread only.
 #pragma once
 
 #include "node/engine/delivery/log.hpp"
 #include "node/host/storage/catalog_file.hpp"
 #include "overlay/fleet/saved_fleet.hpp"
-
-#include <uv.h>
 
 #include <cstdint>
 #include <optional>
@@ -18,12 +16,13 @@
 namespace boato {
 
 class Directory;
+class Loop;
 class PeerCore;
 
 class CatalogKeeper {
  public:
   // `stored` and `fleet` are what the files contain now.
-  CatalogKeeper(uv_loop_t& loop, HostLog& log, std::string path, Catalog stored, std::string nodes_path,
+  CatalogKeeper(Loop& loop, HostLog& log, std::string path, Catalog stored, std::string nodes_path,
                 SavedFleet fleet)
       : loop_{loop},
         log_{log},
@@ -50,7 +49,7 @@ class CatalogKeeper {
   void write();  // on the thread pool
   void on_written();
 
-  uv_loop_t& loop_;
+  Loop& loop_;
   HostLog& log_;
   const std::string path_, nodes_path_;
   // The thread pool reads it while `writing_`. It has declarations only at the start and during a
@@ -62,9 +61,8 @@ class CatalogKeeper {
   std::uint64_t state_ = 0, tried_state_ = 0,
                 stored_state_ = 0;  // of the last update, write and successful write
   std::uint64_t revision_ = 0;      // of the declarations in the last write
-  uv_work_t work_{};
-  std::optional<Error> error_;    // of the write that runs, or else of the last one
-  std::optional<Error> failure_;  // of the last write that has ended
+  std::optional<Error> error_;      // of the write that runs, or else of the last one
+  std::optional<Error> failure_;    // of the last write that has ended
   bool catalog_due_ = false, nodes_due_ = false;
   bool writing_ = false;
   bool appendable_ = false;  // this process wrote the file, and its last write succeeded

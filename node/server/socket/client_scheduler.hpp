@@ -4,7 +4,7 @@
 #pragma once
 
 #include "node/loop/loop.hpp"
-#include "node/server/base/worker_pool.hpp"
+#include "node/loop/worker_pool.hpp"
 #include "node/server/hub/hub.hpp"
 #include "node/util/file_handle.hpp"
 

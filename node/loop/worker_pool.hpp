@@ -19,6 +19,9 @@ class WorkerPool {
   WorkerPool(const WorkerPool&) = delete;
   WorkerPool& operator=(const WorkerPool&) = delete;
 
+  // Starts the first thread, which stays until stop(). It throws as std::thread does. Without it, tasks may
+  // find no thread at all.
+  void keep_one_thread();
   void submit(std::function<void()> task);
   // Whether a task waits for a thread. A task that could go on for long should end then.
   [[nodiscard]] bool backlog() const;
@@ -30,6 +33,7 @@ class WorkerPool {
 
  private:
   void add_thread();
+  void try_to_add_thread();
   void work(std::list<std::thread>::iterator self);
 
   mutable std::mutex mutex_;

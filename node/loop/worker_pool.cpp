@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/server/base/worker_pool.hpp"
+#include "node/loop/worker_pool.hpp"
+
+#include "node/util/start_threads.hpp"
 
 #include <algorithm>
 #include <chrono>
-#include <system_error>
 #include <utility>
 
 namespace boato {
@@ -17,11 +18,16 @@ void WorkerPool::stop() {
   if (ended_.joinable()) ended_.join();
 }
 
+void WorkerPool::keep_one_thread() {
+  const std::lock_guard lock{mutex_};
+  if (threads_.empty()) add_thread();
+}
+
 void WorkerPool::submit(std::function<void()> task) {
   constexpr std::size_t threads_on_demand = 4;
   std::unique_lock lock{mutex_};
   tasks_.push_back(std::move(task));
-  if (tasks_.size() > idle_ && threads_.size() < threads_on_demand) add_thread();
+  if (tasks_.size() > idle_ && threads_.size() < threads_on_demand) try_to_add_thread();
   lock.unlock();
   changed_.notify_one();
 }
@@ -35,25 +41,27 @@ void WorkerPool::grow_if_stuck() {
   const std::lock_guard lock{mutex_};
   if (std::exchange(progressed_, false) || tasks_.size() <= idle_) return;
   for (std::size_t more = std::min(tasks_.size() - idle_, threads_.size() / 2 + 1); more > 0; --more)
-    add_thread();
+    try_to_add_thread();
 }
 
 void WorkerPool::add_thread() {
-  const auto self = threads_.emplace(threads_.end());
-  try {
-    *self = std::thread{[this, self] { work(self); }};
-    ++idle_;
-  } catch (const std::system_error&) {
-    threads_.erase(self);  // the tasks wait for a thread that exists, or for the next try
-  }
+  std::list<std::thread> added(1);
+  added.front() = std::thread{[this, self = added.begin()] { work(self); }};
+  threads_.splice(threads_.end(), added);
+  ++idle_;
+}
+
+// After a failure, the tasks wait for a thread that exists, or for the next try.
+void WorkerPool::try_to_add_thread() {
+  static_cast<void>(start_threads([this] { add_thread(); }));
 }
 
 void WorkerPool::work(std::list<std::thread>::iterator self) {
   constexpr auto idle_for = std::chrono::seconds{10};
   std::unique_lock lock{mutex_};
   while (true) {
-    const bool due = changed_.wait_for(lock, idle_for, [this] { return stopping_ || !tasks_.empty(); });
-    if (!due && threads_.size() == 1) continue;
+    const auto is_due = [this] { return stopping_ || !tasks_.empty(); };
+    if (!changed_.wait_for(lock, idle_for, is_due) && threads_.size() == 1) changed_.wait(lock, is_due);
     --idle_;
     if (tasks_.empty()) break;
     std::function<void()> task = std::move(tasks_.front());
