@@ -6,6 +6,7 @@
 #include "node/commands/commands.hpp"
 #include "node/host/base/process.hpp"
 #include "node/util/build_commit.hpp"
+#include "node/util/start_threads.hpp"
 
 #include <signal.h>
 
@@ -62,7 +63,9 @@ Exit run(int argc, char** argv) {
   const Arguments& arguments = std::get<Arguments>(parsed);
   Report report{"boato " + arguments.command, arguments.json, arguments.quiet, arguments.verbose};
   for (const std::string& warning : arguments.warnings) report.say("warning: " + warning);
-  return report.end(run_command(arguments, report));
+  Exit exit = Exit::fault;
+  const auto ran = start_threads([&] { exit = run_command(arguments, report); });
+  return report.end(ran ? exit : report.error(ran.error()));
 }
 
 }  // namespace

@@ -24,6 +24,7 @@
 #include "node/util/join_texts.hpp"
 #include "node/util/log.hpp"
 #include "node/util/signals.hpp"
+#include "node/util/start_threads.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -394,14 +395,16 @@ Exit NodeRun::drain(Signals& signals) {
   notifier_->send("STOPPING=1");
   const FileHandle done{::eventfd(0, EFD_CLOEXEC)};
   std::optional<Result<CloseReport>> closed;
-  std::thread closing{[&] {
+  const auto close = [&] {
     gateways_.stop();
     closed.emplace(peer_->close(within));
     const std::uint64_t one = 1;
     static_cast<void>(!::write(done.get(), &one, sizeof one));
-  }};
+  };
+  std::thread closing;
+  if (!done || !start_threads([&] { closing = std::thread{close}; })) close();
   pollfd polled[2] = {{done.get(), POLLIN, 0}, {signals.fd(), POLLIN, 0}};
-  while (polled[0].revents == 0) {
+  while (closing.joinable() && polled[0].revents == 0) {
     ::poll(polled, 2, -1);
     if (polled[1].revents == 0) continue;
     const int signal = signals.take();
@@ -410,7 +413,7 @@ Exit NodeRun::drain(Signals& signals) {
     if (takes_output(STDERR_FILENO, 100)) report_.say("stopped immediately; unsent events are lost");
     ::_exit(code(Exit::lost));
   }
-  closing.join();
+  if (closing.joinable()) closing.join();
   page_.reset();
   metrics_.reset();
   server_.reset();

@@ -3,6 +3,7 @@
 
 #include "node/health/rules.hpp"
 #include "node/host/topology/mapping.hpp"
+#include "node/util/start_threads.hpp"
 
 #include <algorithm>
 
@@ -73,8 +74,11 @@ std::shared_ptr<const Snapshot> Monitor::latest(int slowdown, Duration grace) {
   const auto overdue =
       snapshot_ ? Clock::now() - snapshot_->taken - slowdown * snapshot_->interval : Clock::duration::max();
   const bool is_running = background_.valid() && background_.wait_for(0s) != std::future_status::ready;
+  // If no thread can start, the snapshot grows stale, and the next call tries again.
   if (overdue >= 0s && !is_running)
-    background_ = std::async(std::launch::async, [this] { static_cast<void>(survey_now()); });
+    static_cast<void>(start_threads([this] {
+      background_ = std::async(std::launch::async, [this] { static_cast<void>(survey_now()); });
+    }));
   return overdue < grace ? snapshot_ : nullptr;
 }
 

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/http/api_answer.hpp"
+#include "node/util/start_threads.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -30,13 +31,15 @@ class SlowAnswers {
     if (!entries_.contains(question) && entries_.size() >= questions_max)
       return error_answer({Errc::would_block, "the node is answering too many questions; try again"});
     Entry& entry = entries_[question];
-    if (!entry.running.valid() && now >= entry.last.stale_at)
+    if (entry.running.valid() || now < entry.last.stale_at) return entry.last.answer;
+    const auto started = start_threads([&] {
       entry.running = std::async(std::launch::async, [compute, life, now] {
         HttpAnswer answer = compute();
         const Clock::time_point end = Clock::now();
         return Computed{std::move(answer), end + std::max<Clock::duration>(life, 3 * (end - now))};
       });
-    return entry.last.answer;
+    });
+    return started ? entry.last.answer : error_answer({Errc::would_block, started.error().detail});
   }
 
  private:

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/store.hpp"
 
+#include "node/util/start_threads.hpp"
+
 #include <cstring>
 
 namespace boato {
@@ -46,7 +48,13 @@ Result<std::unique_ptr<Store>> Store::open(LogStoreOptions options, const StoreC
   const char* vfs = options.vfs;
   auto log = LogStore::open(std::move(options));
   if (!log) return log.error();
-  std::unique_ptr<Store> store{new Store{std::move(*log), folder, vfs, config, std::move(on_answer)}};
+  std::unique_ptr<Store> store;
+  const auto started = start_threads([&] {
+    store.reset(new Store{std::move(*log), folder, vfs, config, std::move(on_answer)});
+    store->writer_ = std::thread{&Store::write_loop, store.get()};
+    store->reader_ = std::thread{&Store::read_loop, store.get()};
+  });
+  if (!started) return started.error();
   return store;
 }
 
@@ -68,8 +76,6 @@ Store::Store(std::unique_ptr<LogStore> log, std::string folder, const char* vfs,
     if (view_.damage.empty() && !view_.failed) view_.damage = found.damage;
     write_work_.notify_one();
   });
-  writer_ = std::thread{[this] { write_loop(); }};
-  reader_ = std::thread{[this] { read_loop(); }};
 }
 
 Store::~Store() {
@@ -78,14 +84,14 @@ Store::~Store() {
     stopping_ = true;
   }
   read_work_.notify_all();
-  reader_.join();
+  if (reader_.joinable()) reader_.join();
   scrubber_.reset();
   {
     const std::lock_guard lock{mutex_};
     ending_ = true;  // after the reader, so that what it found is kept
   }
   write_work_.notify_all();
-  writer_.join();
+  if (writer_.joinable()) writer_.join();
 }
 
 Result<void, Errc> Store::submit(const Persist& batch) {

@@ -5,6 +5,9 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
+#include <cstring>
+#include <string>
+
 namespace boato {
 
 Signals::Signals(std::initializer_list<int> watched) {
@@ -13,6 +16,10 @@ Signals::Signals(std::initializer_list<int> watched) {
   for (const int signal : watched) sigaddset(&set, signal);
   ::pthread_sigmask(SIG_BLOCK, &set, nullptr);
   fd_ = FileHandle{::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)};
+  if (!fd_) {  // no signal could end the program any more
+    write_all(STDERR_FILENO, std::string{"boato: cannot watch signals: "} + std::strerror(errno) + '\n');
+    ::_exit(code(Exit::refused));
+  }
   ::signal(SIGPIPE, SIG_IGN);
 }
 

@@ -37,6 +37,7 @@ Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, st
   auto opened = made->make();
   if (opened) opened = read_stored_topics(folder, made->state_);
   if (opened) return made;
+  if (opened.error().code == Errc::too_large) return opened.error();  // a limit of the process
   if (opened.error().code != Errc::conflict)
     return Error{Errc::bad_config, opened.error().detail + "; run 'boato doctor' for repair advice"};
   made->store_.reset();

@@ -11,6 +11,7 @@
 #include "node/host/api/topic_transfer.hpp"
 #include "node/host/backup/open_files.hpp"
 #include "node/server/base/request_fields.hpp"
+#include "node/util/start_threads.hpp"
 
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -88,11 +89,16 @@ Result<BackupTotals> move_request(Peer& peer, const Json& request) {
 void TransferRequests::on_request(std::int64_t id, const Json& request) {
   if (running_.exchange(true))
     return send_(id, to_json(Error{Errc::conflict, "this client already runs a transfer"}, "error"), true);
-  thread_ = std::jthread{[this, id, request, files = passed_.take()](const std::stop_token& stop) mutable {
-    const auto last = run(id, request, std::move(files), stop);
-    running_ = false;
-    send_(id, last ? *last : to_json(last.error(), "error"), true);
-  }};
+  const auto started = start_threads([&] {
+    thread_ = std::jthread{[this, id, request, files = passed_.take()](const std::stop_token& stop) mutable {
+      const auto last = run(id, request, std::move(files), stop);
+      running_ = false;
+      send_(id, last ? *last : to_json(last.error(), "error"), true);
+    }};
+  });
+  if (started) return;
+  running_ = false;
+  send_(id, to_json(started.error(), "error"), true);
 }
 
 Result<Json> TransferRequests::run(std::int64_t id, const Json& request, std::vector<FileHandle> files,

@@ -22,7 +22,12 @@ std::size_t ClientConnection::request_size(std::string_view input) const {
   return frame_size(input) <= input.size() ? frame_size(input) : 0;
 }
 
+void ClientConnection::refuse_for_descriptors() {
+  end_with({Errc::too_large, "the process has run out of file descriptors (ulimit -n)"});
+}
+
 bool ClientConnection::step() {
+  if (!session_.can_be_woken()) return refuse_for_descriptors(), false;
   if (!takes_requests() || request_size(input_) > 0) {
     pollfd gone{socket_.get(), 0, 0};
     if (!takes_requests() && ::poll(&gone, 1, 0) > 0) return false;

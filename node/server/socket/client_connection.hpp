@@ -29,6 +29,8 @@ class ClientConnection {
   [[nodiscard]] int timeout_ms() const;
   // Sends what is due, without reading further requests.
   void finish();
+  // Tells the client that it cannot be served. Only destruction may follow.
+  void refuse_for_descriptors();
 
  private:
   [[nodiscard]] bool takes_requests() const;

@@ -23,10 +23,12 @@ ClientScheduler::ClientScheduler(Hub& hub, std::unique_ptr<Loop> loop, int liste
     : hub_{hub},
       loop_{std::move(loop)},
       listening_{loop_->watch(listener, [this, accept = std::move(on_listener)] { accept(*this); })} {
+  workers_.keep_one_thread();
   loop_->start();
 }
 
 ClientScheduler::ClientScheduler(Hub& hub, std::unique_ptr<Loop> loop) : hub_{hub}, loop_{std::move(loop)} {
+  workers_.keep_one_thread();
   loop_->start();
 }
 
@@ -47,8 +49,11 @@ void ClientScheduler::add(FileHandle socket) {
   Client& client = clients_.emplace_back();
   client.place = std::prev(clients_.end());
   client.watch = loop_->watch(client.epoll.get(), [this, &client] { wake(client); });
-  if (!client.watch) return clients_.pop_back();
   client.connection.emplace(std::move(socket), hub_);
+  if (!client.watch) {
+    client.connection->refuse_for_descriptors();
+    return clients_.pop_back();
+  }
   wake(client);
 }
 

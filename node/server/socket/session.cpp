@@ -466,6 +466,8 @@ int Session::timeout_ms() const {
   return unready_.empty() && waiting_.empty() && !groups_.polls() && frame_publisher_.idle() ? -1 : 20;
 }
 
+bool Session::can_be_woken() const { return static_cast<bool>(mailbox_->wake); }
+
 void Session::wake_fds(std::vector<int>& fds) const {
   fds.push_back(mailbox_->wake.get());
   if (takes_events()) fds.push_back(readable_.fd());

@@ -69,6 +69,7 @@ class Session {
   [[nodiscard]] int timeout_ms() const;
   // Descriptors that are readable when turn() has something to do.
   void wake_fds(std::vector<int>& fds) const;
+  [[nodiscard]] bool can_be_woken() const;  // false: it has found no descriptor
 
  private:
   using Id = std::int64_t;
