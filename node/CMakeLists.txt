@@ -147,6 +147,7 @@ set(host_sources
   host/base/durable_files.cpp
   host/base/host_waker.cpp
   host/base/loop_lender.cpp
+  host/base/private_descriptors.cpp
   host/base/stand_in.cpp
   host/base/transfer_files.cpp
   host/config/admission.cpp

@@ -2,6 +2,7 @@
 #include "node/host/config/identity_file.hpp"
 
 #include "node/host/base/durable_files.hpp"
+#include "node/host/base/private_descriptors.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/incarnation.hpp"
 
@@ -117,7 +118,7 @@ Result<DataFolder> DataFolder::open(const std::string& path) {
   DataFolder result;
   result.path_ = path;
   const std::string lock = path + "/lock";
-  result.lock_ = ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+  result.lock_ = open_private([&] { return ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600); });
   if (result.lock_ < 0) return Error{Errc::bad_config, why(lock + " cannot be opened")};
   if (::flock(result.lock_, LOCK_EX | LOCK_NB) != 0)
     return Error{Errc::bad_config, "the data folder " + path +
@@ -126,7 +127,9 @@ Result<DataFolder> DataFolder::open(const std::string& path) {
 }
 
 DataFolder::~DataFolder() {
-  if (lock_ >= 0) ::close(lock_);
+  if (lock_ < 0) return;
+  ::flock(lock_, LOCK_UN);  // a child that has just been forked may not have closed its copy yet
+  close_private(lock_);
 }
 
 Result<Key32> DataFolder::identity(const Key32& fresh) const {

@@ -3,16 +3,19 @@
 
 #include "node/host/base/addresses.hpp"
 #include "node/host/base/clock.hpp"
+#include "node/host/base/private_descriptors.hpp"
 #include "overlay/base/text.hpp"
 
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
 
 namespace boato {
+
+// This frees the port even if a child that has just been forked has not closed its copy yet.
+Acceptor::Listener::~Listener() { ::shutdown(socket.fd(), SHUT_RDWR); }
 
 Result<Address> Acceptor::listen(const Address& address, bool v6_only) {
   const auto failed = [&](int fd) {
@@ -20,11 +23,12 @@ Result<Address> Acceptor::listen(const Address& address, bool v6_only) {
     if (errno == EADDRINUSE) detail += "; choose another port, or port 0 to pick a free port";
     if (errno == EADDRNOTAVAIL) detail += "; it is not an address of this machine";
     if (errno == EACCES) detail += "; ports below 1024 need privileges, so choose a higher port";
-    if (fd >= 0) ::close(fd);
+    close_private(fd);
     return Error{Errc::unreachable, std::move(detail)};
   };
   SocketAddress target = to_socket(address);
-  const int fd = ::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+  const int fd = open_private(
+      [&] { return ::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0); });
   if (fd < 0) return failed(fd);
   const int on = 1;
   ::setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);

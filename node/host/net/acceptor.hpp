@@ -30,6 +30,7 @@ class Acceptor {
  private:
   static constexpr int accepts_max = 64;  // per turn
   struct Listener {
+    ~Listener();
     Acceptor* acceptor = nullptr;
     PolledSocket socket;
   };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/net/connection.hpp"
 
+#include "node/host/base/private_descriptors.hpp"
+
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -38,6 +40,7 @@ bool PolledSocket::open(uv_loop_t* loop, int fd, void* owner, Callback callback)
   handle->poll.data = handle.get();
   handle_ = handle.release();
   fd_ = fd;
+  mark_private(fd);
   return true;
 }
 
@@ -60,7 +63,7 @@ void PolledSocket::close() {
   uv_close(reinterpret_cast<uv_handle_t*>(&handle_->poll),
            [](uv_handle_t* handle) { delete static_cast<Handle*>(handle->data); });
   handle_ = nullptr;
-  ::close(fd_);
+  close_private(fd_);
   fd_ = -1;
 }
 
