@@ -419,6 +419,8 @@ if(host_sources)
     PUBLIC boato Threads::Threads
     PRIVATE $<BUILD_INTERFACE:boato_warnings> $<BUILD_INTERFACE:boato_msgpack> PkgConfig::uv
       PkgConfig::sodium PkgConfig::utf8proc)
+  # A name lookup or a handler can outlive its peer, so dlclose must not unmap a library that contains the host.
+  target_link_options(boato_host INTERFACE LINKER:-z,nodelete)
   if(BOATO_STORE)
     target_link_libraries(boato_host PRIVATE boato_store)
   endif()
