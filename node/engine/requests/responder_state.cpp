@@ -24,7 +24,7 @@ void ResponderState::schedule(std::unique_lock<std::mutex>& lock) {
 void ResponderState::run() {
   constexpr int requests_max = 32;  // then other handlers have their turn
   std::unique_lock lock{mutex_};
-  running_.exclude_others(lock);  // An executor with several threads may be in on_end_.
+  running_.await_release(lock);  // An executor with several threads may be in on_end_.
   for (int i = 0; i < requests_max && !paused_ && !queue_.empty(); ++i) {
     Request request = std::move(queue_.front());
     queue_.pop_front();
@@ -43,7 +43,7 @@ void ResponderState::end(Error why) {
   if (!on_end_) return;
   peer->delivery->post([self = shared_from_this(), why = std::move(why)] {
     std::unique_lock lock{self->mutex_};
-    self->running_.exclude_others(lock);
+    self->running_.await_release(lock);
     if (self->cancelled_) return;
     self->running_.take();
     lock.unlock();
