@@ -3,7 +3,8 @@
  *
  * Functions return 0, or a code of enum boato_error. Any thread may call them, and the library never calls
  * back. Strings are UTF-8. A timeout is in milliseconds. Every handle has a function that frees it and
- * accepts NULL. A handle may outlive its peer, and then answers BOATO_CLOSED.
+ * accepts NULL. A handle may outlive its peer, and then answers BOATO_CLOSED. A forked child must not use
+ * or free its parent's handles. dlclose leaves the library loaded.
  */
 #ifndef BOATO_BOATO_H
 #define BOATO_BOATO_H
@@ -118,7 +119,8 @@ const char* boato_error_detail(void);
 
 /* Starts a peer, and waits until it has joined. The options are node.name, node.data_dir, node.memory_max,
  * invitation (a file of `boato invite`, or its line), guest and node.leaf (true or false), log.level (info or
- * debug), and the configuration keys of [network], [limits], [replicas], [outbox] and [access]. */
+ * debug), and the configuration keys of [network], [limits], [replicas], [outbox] and [access]. With
+ * network.discover=true and a network.key_file, peers on one network segment find each other. */
 int boato_peer_start(boato_options options, int64_t timeout_ms, boato_peer** peer);
 /* The same in two steps, for a peer that may start before the peers that it joins. It keeps dialling them. */
 int boato_peer_launch(boato_options options, boato_peer** peer);

@@ -318,6 +318,22 @@ Result<void> apply_leaf(Settings& settings, Options& options) {
   return {};
 }
 
+// Discovery works between hosts, so it needs a key, and replaces the default of listening on loopback. A peer
+// that has seeds, or that only dials, can do its work without either.
+Result<void> apply_discovery(const Settings& settings, Options& options) {
+  if (!settings.discover || options.listen.empty()) return {};
+  if (options.network_key_file.empty() && options.invitation.empty() && !settings.open) {
+    if (!options.join.empty()) return {};
+    return Error{Errc::bad_config,
+                 "network.discover needs a network key, or anyone on the segment could join: set "
+                 "network.key_file (boato key new), or network.open = true"};
+  }
+  const auto sets_listen = [](const auto& setting) { return setting.first == "network.listen"; };
+  if (options.listen == Options{}.listen && std::ranges::none_of(options.set, sets_listen))
+    options.listen = {"0.0.0.0:0"};
+  return {};
+}
+
 // The operating system would end a path at its first NUL.
 Result<void> check_paths(const Options& options) {
   if ((options.data_dir + options.network_key_file).find('\0') == std::string::npos) return {};
@@ -353,6 +369,7 @@ Result<Settings> read_settings(Options& options) {
     return Error{Errc::bad_config, "limits.payload_max must be at most 16MiB"};
   if (auto checked = check_positive(settings); !checked) return checked.error();
   if (auto applied = apply_leaf(settings, options); !applied) return applied.error();
+  if (auto applied = apply_discovery(settings, options); !applied) return applied.error();
   if (auto checked = check_paths(options); !checked) return checked.error();
   SuccessionConfig& succession = settings.core.replication.succession;
   succession.look_every = std::min(
