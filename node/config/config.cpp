@@ -262,6 +262,13 @@ Options Config::options(AttributeSet& memory) const {
     if (spec.kind == ConfigKind::size && !joined.empty()) joined = std::to_string(number(spec.key));
     if (!joined.empty()) options.set.emplace_back(spec.key, joined);
   }
+  if (flag("network.discover")) {
+    const bool admits = !options.network_key_file.empty() || flag("network.open");
+    if (admits && is_default("network.listen")) options.listen = {"0.0.0.0:7470"};
+    // The peer would take this address for its own default, and replace it.
+    if (options.listen == Options{}.listen)
+      options.set.emplace_back("network.listen", options.listen.front());
+  }
   // A node stores even without a data folder, unlike a program.
   if (!options.leaf || !is_default("node.storage"))
     options.set.emplace_back("node.storage", flag("node.storage") ? "true" : "false");

@@ -47,7 +47,7 @@ constexpr ConfigKey keys[] = {
      "addresses or host names that other peers connect to; empty: derived from the listen addresses"},
     {"network.join", Kind::list, "", false, "addresses of peers to join through; empty: start a new overlay"},
     {"network.discover", Kind::flag, "false", false,
-     "find peers with the same network name and key on the local segment, by IP multicast"},
+     "find peers with the same network name and key by IP multicast; listen then defaults to 0.0.0.0:7470"},
     {"network.key_file", Kind::file, "", false,
      "network key file, read again on SIGHUP; empty: no key, and the node listens on loopback only"},
     {"network.open", Kind::flag, "false", false,
