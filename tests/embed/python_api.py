@@ -3,6 +3,7 @@
 import asyncio
 import collections
 import datetime
+import logging
 import os
 import queue
 import random
@@ -16,6 +17,7 @@ import warnings
 
 import boato
 import boato.aio
+from boato._items import member_of
 
 JOIN = os.environ["BOATO_JOIN"]
 JOBS = int(os.environ.get("BOATO_JOBS", 300))
@@ -216,6 +218,8 @@ class Shared:
         group = self.one.group(name, create=True)
         with self.two.group(name).join() as messages:
             self.assertEqual(group.members(), [self.two.id])
+            member, = group.describe_members()
+            self.assertEqual((member.id, type(member.name), type(member.attributes)), (self.two.id, str, dict))
             group.publish("to all")
             self.assertEqual(messages.get(LONG).text, "to all")
             self.one.admin.remove_group(name)
@@ -366,6 +370,19 @@ class Embedded(Shared, unittest.TestCase):
             with boato.Peer(listen=address):
                 early.wait_joined(LONG)
 
+    def test_a_leaf_starts_offline_unless_it_is_told_to_wait(self):
+        with socket.create_server(("127.0.0.1", 0)) as probe:
+            address = f"127.0.0.1:{probe.getsockname()[1]}"
+        self.assertRaises(boato.Error, boato.Peer, address, leaf=True, wait=True, timeout=0.1)
+        with self.assertLogs("boato") as logs:
+            leaf = self.enterContext(boato.Peer(address, leaf=True))
+        self.assertIn("offline", logs.output[0])
+        with boato.Peer(listen=address):
+            leaf.wait_joined(LONG)
+
+    def test_discovery_names_a_missing_key(self):
+        self.assertRaisesRegex(boato.Error, "network key", boato.Peer, discover=True)
+
 
 class Connected(Shared, unittest.TestCase):
     def peer(self):
@@ -379,8 +396,29 @@ class Connected(Shared, unittest.TestCase):
                 group.send(bytes(2000))
             self.assertRaisesRegex(boato.Error, "payload", peer.close)
 
+    def test_a_log_handler_may_publish(self):
+        class Publishing(logging.Handler):
+            def emit(_, record):
+                topic.publish(record.getMessage())
+        with boato.Peer(JOIN, settings={"limits.payload_max": "1KiB"}) as peer, self.two.subscribe(self.name) as lines:
+            topic, group = self.one.topic(self.name), peer.group("logged", create=True)
+            logging.getLogger("boato").addHandler(handler := Publishing())
+            self.addCleanup(logging.getLogger("boato").removeHandler, handler)
+            with group.join():
+                group.publish(bytes(1000))
+                refused = group.send(bytes(2000))
+                self.assertIn("no receipt", lines.get(LONG).text)
+            self.assertRaises(boato.Error, refused.wait)
+
     def test_a_missing_node_is_named(self):
         self.assertRaisesRegex(boato.Error, "no node named nobody", boato.connect, "nobody")
+
+
+class Items(unittest.TestCase):
+    def test_a_member_may_lack_its_name_and_attributes(self):
+        self.assertEqual(member_of({"id": "x"}), boato.Member("x", "", {}))
+        self.assertEqual(member_of({"id": "x", "name": "n", "attrs": {"load": 1, "raw": {"hex": "00"}}}),
+                         boato.Member("x", "n", {"load": 1, "raw": b"\0"}))
 
 
 class Asyncio(unittest.IsolatedAsyncioTestCase):

@@ -9,10 +9,10 @@ connect() uses the node on this host, and Peer() embeds a peer in this process.
             print(event.text)
 """
 from ._errors import Error, MissedEvents, Timeout
-from ._messages import Bounds, Event, Gap, Message, Page, Status
+from ._messages import Bounds, Event, Gap, Member, Message, Page, Status
 from ._operations import Request
 from ._peer import Admin, Group, KeyValue, Lease, Peer, Publication, Queue, Responder, Subscription, Topic, connect
 
-__all__ = ["Admin", "Bounds", "Error", "Event", "Gap", "Group", "KeyValue", "Lease", "Message", "MissedEvents", "Page",
-           "Peer", "Publication", "Queue", "Request", "Responder", "Status", "Subscription", "Timeout", "Topic",
-           "connect"]
+__all__ = ["Admin", "Bounds", "Error", "Event", "Gap", "Group", "KeyValue", "Lease", "Member", "Message",
+           "MissedEvents", "Page", "Peer", "Publication", "Queue", "Request", "Responder", "Status", "Subscription",
+           "Timeout", "Topic", "connect"]

@@ -8,6 +8,7 @@ import glob
 import itertools
 import json
 import os
+import select
 import socket
 import stat
 import struct
@@ -16,6 +17,7 @@ from typing import Any, Callable, Mapping
 from . import _frames
 from ._errors import Error, error_of
 from ._messages import Event
+from ._sockets import private_socket
 from ._steps import Call, Channel, Process, Steps, deadline_in, require_own, seconds_until, when_dropped
 
 Json = dict[str, Any]
@@ -40,8 +42,10 @@ def _socket_paths(name: str | None) -> list[str]:
 
 def dial(path: str) -> socket.socket:
     """Another user's node is trusted only in a folder where no third user could have put a socket."""
-    link = socket.socket(socket.AF_UNIX)
+    link = private_socket(lambda: socket.socket(socket.AF_UNIX))
     try:
+        # A node whose backlog is full must not hold up the other peers of this process for long.
+        link.setsockopt(socket.SOL_SOCKET, socket.SO_SNDTIMEO, struct.pack("ll", 1, 0))
         link.connect(path)
         _, user, _ = struct.unpack("iII", link.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))
         folder = os.stat(os.path.dirname(path) or ".")
@@ -68,6 +72,7 @@ class NodeFinder:
                 return
             except Error as error:
                 cause = f" ({error})"
+        socket.socket(socket.AF_UNIX).close()  # raises if glob() has found nothing for lack of a descriptor
         raise Error("closed", f"no node {f'named {name} ' if name else ''}answers on this host{cause}: "
                     "start one with 'boato node', or embed a peer with boato.Peer(join=...)")
 
@@ -98,7 +103,6 @@ class Connection(Channel):
         when_dropped(self, link.close)
         self._ids, self._batch_ids = itertools.count(1), itertools.count(1 << 40, BATCH_IDS)
         self._unsent, self._unread = bytearray(), bytearray()
-        self._is_flushing = False
         self._listeners: dict[int, Callable[[Json], None]] = {}
         self._batches: dict[int, OnOutcome] = {}
         self._greeting: Call | None = None
@@ -107,9 +111,8 @@ class Connection(Channel):
 
     def greet(self) -> Call:
         """Asks for frames. A node of an older release refuses this version."""
-        with self.lock:
-            self._greeting = self._greeting or self.ask({"do": "frames", "version": 2})
-            return self._greeting
+        self._greeting = self._greeting or self.ask({"do": "frames", "version": 2})
+        return self._greeting
 
     @property
     def is_current(self) -> bool:
@@ -119,82 +122,72 @@ class Connection(Channel):
     def fileno(self) -> int:
         return self._socket.fileno()
 
+    def events(self) -> int:
+        """It also reads while it has to send, or the node would stop reading."""
+        return select.EPOLLIN | select.EPOLLOUT if self._unsent else super().events()
+
     def tell(self, request: Mapping[str, object], payload: bytes | None = None) -> int:
         """Sends a request whose answer is of no interest, and returns its id. It leaves out fields that are None."""
         require_own(self.pid)
-        with self.lock:
-            if self.failure:
-                raise Error("closed" if self.failure.code == "closed" else "unreachable", str(self.failure))
-            number = next(self._ids)
-            fields: Json = {name: value for name, value in request.items() if value is not None}
-            fields["id"] = number
-            lines = [fields] if payload is None else [
-                {**fields, "payload_b64": base64.b64encode(payload[at:at + PART_BYTES]).decode(),
-                 "more": at + PART_BYTES < len(payload) or None}
-                for at in range(0, len(payload) or 1, PART_BYTES)]
-            self._unsent += "".join(json.dumps(line, allow_nan=False) + "\n" for line in lines).encode()
-            self._flush()
-            return number
+        if self.failure:
+            raise Error("closed" if self.failure.code == "closed" else "unreachable", str(self.failure))
+        number = next(self._ids)
+        fields: Json = {name: value for name, value in request.items() if value is not None}
+        fields["id"] = number
+        lines = [fields] if payload is None else [
+            {**fields, "payload_b64": base64.b64encode(payload[at:at + PART_BYTES]).decode(),
+             "more": at + PART_BYTES < len(payload) or None}
+            for at in range(0, len(payload) or 1, PART_BYTES)]
+        self._unsent += "".join(json.dumps(line, allow_nan=False) + "\n" for line in lines).encode()
+        self._flush()
+        return number
 
     def ask(self, request: Mapping[str, object], payload: bytes | None = None,
             on_item: Callable[[Json], None] | None = None) -> Call:
         """The call's value is the item of the last answer. `on_item` gets the earlier ones."""
-        with self.lock:
-            number = self.tell(request, payload)
-            if on_item:
-                self._listeners[number] = on_item
-            return Call(self, number)
+        number = self.tell(request, payload)
+        if on_item:
+            self._listeners[number] = on_item
+        return Call(self, number)
 
     def try_publish(self, topic: str, payloads: list[bytes], on_outcome: OnOutcome) -> Call | None:
         """Sends short payloads. The caller finishes the call. None: the socket has no room now."""
-        with self.lock:
-            self._flush()
-            if self._unsent or self.failure:
-                return None
-            first = next(self._batch_ids)
-            self._batches[first], call = on_outcome, Call(self, first)
-            call.on_done.append(lambda: self._forget_batch(first))
-            if self.is_current:
-                self._unsent += _frames.publish_frame(first, b'{"topic":%s}' % json.dumps(topic).encode(), payloads)
-            else:
-                for number, payload in enumerate(payloads, first):
-                    self._unsent += b'{"id":%d,"do":"pub","topic":%s,"payload_b64":"%s"}\n' % (
-                        number, json.dumps(topic).encode(), base64.b64encode(payload))
-            self._flush()
-            return call
-
-    def refresh(self) -> None:
-        super().refresh()
-        with self.lock:
-            self._flush()
+        self._flush()
+        if self._unsent or self.failure:
+            return None
+        first = next(self._batch_ids)
+        self._batches[first], call = on_outcome, Call(self, first)
+        call.on_done.append(lambda: self._forget_batch(first))
+        if self.is_current:
+            self._unsent += _frames.publish_frame(first, b'{"topic":%s}' % json.dumps(topic).encode(), payloads)
+        else:
+            for number, payload in enumerate(payloads, first):
+                self._unsent += b'{"id":%d,"do":"pub","topic":%s,"payload_b64":"%s"}\n' % (
+                    number, json.dumps(topic).encode(), base64.b64encode(payload))
+        self._flush()
+        return call
 
     def _forget_batch(self, first: int) -> None:
         del self._batches[first]
 
     def drain(self, deadline: float) -> Steps[None]:
-        """Waits until the node has taken all requests. It reads meanwhile, or the node would stop reading."""
-        while self._unsent and not self.failure and seconds_until(deadline) > 0:
-            self.pump()
-            if self._unsent:
-                yield None, deadline_in(0.001)
+        """Waits until the node has taken all requests."""
+        while self._unsent and seconds_until(deadline) > 0:
+            yield None, deadline_in(0.001)
 
     def answer(self, request: Json, deadline: float, payload: bytes | None = None,
                on_item: Callable[[Json], None] | None = None) -> Steps[Json]:
         """Like ask(), but waits for the last answer."""
-        call = self.ask(request, payload, on_item)
-        yield from self.drain(deadline)
-        item: Json = yield from call.outcome(deadline, "the node's answer")
+        item: Json = yield from self.ask(request, payload, on_item).outcome(deadline, "the node's answer")
         return item
 
     def close(self) -> None:
         if self.pid == Process.current:
-            self._fail(Error("closed", "the connection is closed"))
+            self.fail(Error("closed", "the connection is closed"))
 
     def _flush(self) -> None:
-        # The garbage collector may drop a lease in the middle of this call, and the lease then sends a request.
-        if self._is_flushing:
-            return
-        self._is_flushing = True
+        if self._unsent:
+            Channel.changed.add(self)
         try:
             while self._unsent:
                 del self._unsent[:self._socket.send(self._unsent, socket.MSG_NOSIGNAL)]
@@ -202,8 +195,6 @@ class Connection(Channel):
             pass
         except OSError:
             self._unsent.clear()  # reading finds the end, behind the node's last answers
-        finally:
-            self._is_flushing = False
 
     def _receive(self) -> bool:
         self._flush()
@@ -214,7 +205,7 @@ class Connection(Channel):
         except OSError:
             data = b""
         if not data:
-            self._fail(Error(self._lost, "the node has ended the connection"))
+            self.fail(Error(self._lost, "the node has ended the connection"))
         self._unread += data
         while size := self._answer_size():
             answer = bytes(self._unread[:size])
@@ -251,7 +242,7 @@ class Connection(Channel):
         number, item = answer["id"], answer.get("item", {})
         error = self._error_in(item) if item.get("t") in FAILURES else None
         if number == 0 and error:
-            self._fail(error)
+            self.fail(error)
         elif batch := self._batches.get(number - number % BATCH_IDS):
             if answer.get("done"):
                 batch(number % BATCH_IDS, 1, error or item["number"])
@@ -262,15 +253,14 @@ class Connection(Channel):
         elif listener := self._listeners.get(number):
             listener(item)
 
-    def _fail(self, error: Error) -> None:
-        with self.lock:
-            self.failure = self.failure or error
-            self._flush()
-            # The descriptor stays open while a thread or an event loop may still watch it.
-            with contextlib.suppress(OSError):
-                self._socket.shutdown(socket.SHUT_RDWR)
-            self._listeners.clear()
-            self.on_events = None
-            for call in list(self.calls.values()):
-                call.finish(error=self.failure)
-            self.wake_watchers()
+    def fail(self, error: Error) -> None:
+        self.failure = self.failure or error
+        self._flush()
+        self._unsent.clear()
+        # The descriptor stays open while the owner or the application may still watch it.
+        with contextlib.suppress(OSError):
+            self._socket.shutdown(socket.SHUT_RDWR)
+        self._listeners.clear()
+        self.on_events = None
+        self.wake_watchers()
+        super().fail(self.failure)

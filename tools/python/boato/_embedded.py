@@ -6,6 +6,7 @@ import contextlib
 import ctypes
 import functools
 import itertools
+import logging
 import os
 import socket
 import weakref
@@ -20,12 +21,15 @@ from ._library import (CMessage, Handle, MessageStruct, c_options, c_text, funct
                        read_event, read_items)
 from ._messages import Attributes, Event, Item, Message, Payload
 from ._node import Node
-from ._steps import Call, Channel, Process, Steps, at_once, deadline_in, seconds_until, when_dropped
+from ._owner import report
+from ._sockets import private_socket
+from ._steps import Call, Channel, Process, Steps, deadline_in, seconds_until, when_dropped
 
 T = TypeVar("T")
 RETRY_SECONDS = 0.002
 # A wait that the library cannot cancel is made in slices of this length.
 SLICE_SECONDS = 1
+OFFLINE_SECONDS = 2
 
 
 class Port(Channel):
@@ -43,11 +47,10 @@ class Port(Channel):
 
     def start(self, handle: Handle, function: str, *arguments: Any, makes: str = "") -> Call:
         """The call's value is a handle of the kind `makes`, or a number."""
-        with self.lock:
-            tag = next(self._tags)
-            handle.call(f"{function}_async", *arguments, self._handle, tag)
-            self._kinds[tag] = makes
-            return Call(self, tag)
+        tag = next(self._tags)
+        handle.call(f"{function}_async", *arguments, self._handle, tag)
+        self._kinds[tag] = makes
+        return Call(self, tag)
 
     def _receive(self) -> bool:
         tag, number, made = ctypes.c_uint64(), ctypes.c_uint64(), ctypes.c_void_p()
@@ -120,6 +123,7 @@ class Batch(_sender.Batch):
 class Topic(ops.Topic):
     port: Port
     handle: Handle
+    any_thread_sends = True
 
     def __init__(self, peer: Peer, name: str, handle: Handle) -> None:
         super().__init__(name, peer.sender)
@@ -196,18 +200,16 @@ class Queue(ops.Queue):
                 raise
 
     def _next_get(self, seconds: float) -> Call:
-        with self._port.lock:
-            if self._abandoned and seconds > SLICE_SECONDS:
-                return self._abandoned.pop()
-            call = self._port.start(self._handle, "queue_get", milliseconds(min(seconds, SLICE_SECONDS)), makes="item")
-            call.on_done.append(functools.partial(self._release_if_abandoned, call))
-            return call
+        if self._abandoned and seconds > SLICE_SECONDS:
+            return self._abandoned.pop()
+        call = self._port.start(self._handle, "queue_get", milliseconds(min(seconds, SLICE_SECONDS)), makes="item")
+        call.on_done.append(functools.partial(self._release_if_abandoned, call))
+        return call
 
     def _abandon(self, call: Call) -> None:
-        with self._port.lock:
-            self._abandoned.add(call)
-            if call.done:
-                self._release_if_abandoned(call)
+        self._abandoned.add(call)
+        if call.done:
+            self._release_if_abandoned(call)
 
     def _release_if_abandoned(self, call: Call) -> None:
         if call in self._abandoned:
@@ -221,7 +223,9 @@ class Feed(Channel):
 
     def __init__(self, handle: Handle) -> None:
         super().__init__()
-        self._descriptor = os.dup(functions["subscription_fd"](handle))
+        if (descriptor := functions["subscription_fd"](handle)) < 0:
+            raise Error("too_large", "the process has run out of file descriptors (ulimit -n)")
+        self._descriptor = os.dup(descriptor)
         when_dropped(self, functools.partial(os.close, self._descriptor))
 
     def fileno(self) -> int:
@@ -230,8 +234,8 @@ class Feed(Channel):
 
 class Source(ops.Source[T]):
     def __init__(self, handle: Handle, read: Callable[[Handle], Sequence[T]], function: str = "next") -> None:
-        super().__init__()
         self._open: tuple[Handle, Feed] | None = handle, Feed(handle)
+        super().__init__()
         self._read, self._function = read, function
 
     def _parts(self) -> tuple[Handle, Feed]:
@@ -244,13 +248,12 @@ class Source(ops.Source[T]):
 
     def _fill(self) -> None:
         handle, feed = self._parts()
-        with feed.lock:
-            if not self.arrived and (item := handle.next_item(self._function)):
-                self.arrived.extend(self._read(item))
-                feed.wake_watchers()
+        if not self.arrived and (item := handle.next_item(self._function)):
+            self.arrived.extend(self._read(item))
+            feed.wake_watchers()
 
     def close(self) -> None:
-        parts, self._open = self._open, None
+        parts, self._open, self.is_closed = self._open, None, True
         self.arrived.clear()
         if parts and parts[1].pid == Process.current:
             parts[1].wake_watchers()
@@ -259,12 +262,18 @@ class Source(ops.Source[T]):
 class Subscription(Source[Item], ops.Subscription):
     """The library commits a batch when the next one is fetched. The cursor commits within a batch."""
 
+    _seeks = 0  # in progress; the end of a seek drops what has arrived
+
     def __init__(self, handle: Handle, options: ops.Options) -> None:
         # A member of a group must leave the other events to the other members.
         in_batches = not options["group"] and options["commit"] != "before"
         super().__init__(handle, read_items, "next_events" if in_batches else "next")
         if in_batches and options["durable"]:
             self.cursor, self.is_durable = Cursor(options["commit"] == "after"), True
+
+    def _fill(self) -> None:
+        if not self._seeks:
+            super()._fill()
 
     def _commit_events(self, positions: dict[str, list[str]], within_ms: int) -> None:
         for topic, ids in positions.items():
@@ -277,8 +286,7 @@ class Subscription(Source[Item], ops.Subscription):
     def _save_processed(self, deadline: float) -> Steps[None]:
         handle, positions = self._parts()[0], {}
         if self.cursor:
-            with self.cursor.lock:
-                positions = self.cursor.take(to_wait=True)[1]
+            positions = self.cursor.take(to_wait=True)[1]
         # Committing everything also moves the cursor past the events that the filter has left out.
         commits_all = not self.arrived and not (self.cursor and self.cursor.commits_itself)
 
@@ -297,13 +305,17 @@ class Subscription(Source[Item], ops.Subscription):
             pass
 
     def _seek(self, to: str, deadline: float) -> Steps[None]:
-        yield functools.partial(self._parts()[0].call, "seek", c_text(to), milliseconds(seconds_until(deadline)))
+        self._seeks += 1
+        try:
+            yield functools.partial(self._parts()[0].call, "seek", c_text(to), milliseconds(seconds_until(deadline)))
+        finally:
+            self._seeks -= 1
         self.arrived.clear()
         if self.cursor:
             self.cursor.forget()
 
     def close(self) -> None:
-        self.report_processed(asks_for_next=False)
+        self.report_processed()
         super().close()
 
 
@@ -327,7 +339,7 @@ def _control_socket(peer: Handle) -> socket.socket:
 
 class Peer(ops.Peer):
     def __init__(self, options: ops.Options) -> None:
-        self._handle, self.port = make("peer", "peer_launch", c_options(options)), Port()
+        self.port, self._handle = Port(), make("peer", "peer_launch", c_options(options))
         self._identity = functions["peer_id"](self._handle).decode(), functions["peer_address"](self._handle).decode()
         self.sender = Sender(self)
         self._subscriptions: weakref.WeakSet[Subscription] = weakref.WeakSet()
@@ -339,13 +351,13 @@ class Peer(ops.Peer):
 
     def _control(self) -> _remote.Peer:
         """The less frequent calls use the control protocol, which the library serves in this process."""
-        with self.port.lock:
-            if not self._client:
-                self._client = _remote.Peer(Node(functools.partial(_control_socket, self._handle), "closed"))
-            return self._client
+        if not self._client:
+            dial = functools.partial(_control_socket, self._handle)
+            self._client = _remote.Peer(Node(functools.partial(private_socket, dial), "closed"))
+        return self._client
 
     def ask(self, request: Json, deadline: float) -> Steps[list[Json]]:
-        return self._control().ask(request, deadline)
+        return (yield from self._control().ask(request, deadline))
 
     def _group(self, name: str) -> ops.Group:
         return _remote.Group(self._control(), name)
@@ -362,6 +374,18 @@ class Peer(ops.Peer):
                 if error.code not in ("timeout", "unreachable") or seconds_until(deadline) == 0:
                     raise
             yield None, deadline_in(5 * RETRY_SECONDS)
+
+    def join_or_go_offline(self, timeout: float) -> Steps[None]:
+        """A leaf waits briefly for seeds that cannot be reached, and up to `timeout` for an attempt in progress."""
+        deadline = deadline_in(timeout)
+        while True:
+            try:
+                return (yield from self.wait_joined(min(seconds_until(deadline), OFFLINE_SECONDS)))
+            except Error as error:
+                if error.code not in ("timeout", "unreachable"):
+                    raise
+                if error.code == "unreachable" or seconds_until(deadline) == 0:
+                    return report(logging.WARNING, f"the leaf starts offline: {error}")
 
     def _topic(self, name: str, contract: Json, deadline: float) -> Steps[ops.Topic]:
         call = self.port.start(self._handle, "topic_open", c_text(name), c_options(contract),
@@ -387,21 +411,21 @@ class Peer(ops.Peer):
 
     def request_all(self, name: str, payload: Payload, *, replies: int | None = None,
                     attributes: Attributes | None = None, timeout: float = 2) -> Steps[list[Event]]:
-        return self._control().request_all(name, payload, replies=replies, attributes=attributes, timeout=timeout)
+        client = self._control()
+        return (yield from client.request_all(name, payload, replies=replies, attributes=attributes, timeout=timeout))
 
     def respond(self, pattern: str, group: str = "") -> Steps[ops.Source[ops.Request]]:
+        yield from ()
         responder: Source[ops.Request] = Source(
             self._handle.make("subscription", "respond", c_text(pattern), c_text(group)), lambda item: [Request(item)])
         self._responders.add(responder)
-        return at_once(responder)
+        return responder
 
     def abandon(self) -> None:
         """Frees the peer's address and data folder at once, even if a traceback refers to this object."""
         del self._handle
 
-    def close(self, timeout: float = 10) -> Steps[None]:
-        if self.port.pid != Process.current:
-            return
+    def _close(self, timeout: float) -> Steps[None]:
         for responder in list(self._responders):
             responder.close()
         for subscription in list(self._subscriptions):

@@ -29,3 +29,7 @@ class MissedEvents(Error):
 
 def error_of(code: str, detail: str) -> Error:
     return (Timeout if code == "timeout" else Error)(code, detail)
+
+
+def thread_error(cause: RuntimeError) -> Error:
+    return Error("too_large", f"a thread cannot be started ({cause}): check the limit on threads (ulimit -u)")

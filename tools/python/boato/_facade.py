@@ -29,14 +29,12 @@ class PeerFacade(Facade[ops.Peer]):
         return self._inner.identity()[1]
 
 
-def send_at_once(topic: Any, payload: object) -> ops.Publication | None:
-    """Publishes a payload without options if that needs no wait, and avoids the cost of an operation."""
-    if type(payload) is not bytes:
-        if not isinstance(payload, str):
-            return None
-        payload = payload.encode()
-    sent: ops.Publication | None = topic.sender.offer(topic, payload)
-    return sent
+def plain_payload(arguments: tuple[Any, ...], options: dict[str, Any]) -> bytes | None:
+    """The payload of a send() that has nothing else, and so may be part of a burst."""
+    if options or len(arguments) != 1:
+        return None
+    payload = arguments[0]
+    return payload if type(payload) is bytes else payload.encode() if isinstance(payload, str) else None
 
 
 def retry_pauses() -> Iterator[float]:

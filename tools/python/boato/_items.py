@@ -5,7 +5,7 @@ from __future__ import annotations
 import base64
 
 from ._admin import Json
-from ._messages import Event, Gap, Message, json_attributes, new_event, new_gap
+from ._messages import Event, Gap, Member, Message, Value, json_attributes, new_event, new_gap
 from ._steps import microseconds
 
 
@@ -13,9 +13,17 @@ def _bytes_in(item: Json, name: str) -> bytes:
     return base64.b64decode(item[f"{name}_b64"]) if f"{name}_b64" in item else str(item.get(name, "")).encode()
 
 
+def _attributes_in(item: Json) -> dict[str, Value]:
+    return {name: bytes.fromhex(value["hex"]) if isinstance(value, dict) else value
+            for name, value in (item.get("attrs") or {}).items()}
+
+
+def member_of(item: Json) -> Member:
+    return Member(item["id"], item.get("name") or "", _attributes_in(item))
+
+
 def event_of(item: Json) -> Event:
-    attributes = {name: bytes.fromhex(value["hex"]) if isinstance(value, dict) else value
-                  for name, value in item["attrs"].items()}
+    attributes = _attributes_in(item)
     return new_event(item["topic"], _bytes_in(item, "payload"), _bytes_in(item, "key"), item["type"], attributes,
                      item["publisher"], item["incarnation"], item["seq"], item["number"], item["time_us"] / 1e6)
 

@@ -123,7 +123,7 @@ def last_error(code: int) -> Error:
 class Handle:
     """Owns what the library has made. A call holds a reference, so no other thread can free it meanwhile."""
 
-    __slots__ = "_as_parameter_", "_pid", "_free"
+    _pid = 0  # if __init__ was interrupted
 
     def __init__(self, kind: str, pointer: int | None) -> None:
         self._as_parameter_, self._pid, self._free = pointer, Process.current, functions[kind + "_free"]
@@ -170,7 +170,12 @@ class Handle:
 
 def make(kind: str, function: str, *arguments: Any) -> Handle:
     pointer = c_void_p()
-    if code := functions[function](*arguments, pointer):
+    try:
+        code = functions[function](*arguments, pointer)
+    except BaseException:  # the handler of a signal that came during the call
+        functions[kind + "_free"](pointer)
+        raise
+    if code:
         raise last_error(code)
     return Handle(kind, pointer.value)
 

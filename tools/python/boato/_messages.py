@@ -95,6 +95,15 @@ class Bounds:
 
 
 @dataclass(frozen=True)
+class Member:
+    """A member of a group. A node of an earlier release reports only the id."""
+
+    id: str
+    name: str
+    attributes: dict[str, Value]
+
+
+@dataclass(frozen=True)
 class Status:
     """A change in the state of a subscription, such as "ready" or "no_quorum"."""
 
@@ -132,7 +141,7 @@ class Message:
             payload = json.dumps(payload, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
             content_type = content_type or "application/json"
         self.payload, self.key, self.content_type = bytes_of(payload), bytes_of(key), checked_text(content_type)
-        self.attributes, self.ttl = attributes or {}, ttl
+        self.attributes, self.ttl = dict(attributes or {}), ttl
         for name, value in self.attributes.items():
             checked_text(name)
             if not isinstance(value, VALUE_TYPES) or (isinstance(value, int) and not -(2**63) <= value < 2**63):

@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import contextlib
+import logging
 import math
 import socket
-import threading
 import weakref
 from typing import Callable, TypeVar
 
 from ._connection import Connection, Json
-from ._errors import Error, log
+from ._errors import Error
+from ._owner import report
 from ._steps import Process, Steps, deadline_in, require_own, seconds_until
 
 T = TypeVar("T")
@@ -29,7 +30,6 @@ class Node:
         self.status: Json = {}
         # The requests that created topics, queues and groups. A node without a data folder needs them again.
         self.declarations: dict[tuple[str, str], Json] = {}
-        self._lock = threading.RLock()
         self._connections: weakref.WeakSet[Connection] = weakref.WeakSet()
         self._shared: dict[str, Connection] = {}
         self._outage = ""  # its cause
@@ -44,21 +44,19 @@ class Node:
     def connect(self) -> Connection:
         self._require_open()
         connection = Connection(self._dial(), self._lost)
-        with self._lock:
-            self._connections.add(connection)
+        self._connections.add(connection)
         return connection
 
     def shared(self, purpose: str) -> Connection:
         """The one connection for a purpose. Its end raises, so that persist() examines the node before the next."""
         self._require_open()
-        with self._lock:
-            if purpose not in self._shared:
-                if self._outage:
-                    raise Error("unreachable", self._outage)
-                self._shared[purpose] = self.connect()
-                self._shared[purpose].greet()
-            connection = self._shared[purpose]
-        connection.refresh()
+        if purpose not in self._shared:
+            if self._outage:
+                raise Error("unreachable", self._outage)
+            self._shared[purpose] = self.connect()
+            self._shared[purpose].greet()
+        connection = self._shared[purpose]
+        connection.pump()
         if connection.failure:
             raise Error("closed" if self._lost == "closed" else "unreachable", str(connection.failure))
         return connection
@@ -77,7 +75,7 @@ class Node:
         if error.code in ("unreachable", "unknown"):
             if seconds_until(self._warn_at) == 0:
                 self._warn_at = deadline_in(WARNING_SECONDS)
-                log.warning("waiting for the node: %s", error)
+                report(logging.WARNING, f"waiting for the node: {error}")
             self._outage, self._was_away = str(error), True
             return repeatable or error.code == "unreachable"
         # A node that has just started may not reach the replicas yet.
@@ -112,23 +110,21 @@ class Node:
             raise Error("unreachable", str(error)) from None
         if not is_usable:
             raise Error("unreachable", "the node is starting")
-        with self._lock:
-            self.status, self._outage, self._patient_until = status, "", math.inf
-            self._shared = {purpose: each for purpose, each in self._shared.items() if not each.failure}
-        log.info("the node answers again")
+        self.status, self._outage, self._patient_until = status, "", math.inf
+        self._shared = {purpose: each for purpose, each in self._shared.items() if not each.failure}
+        report(logging.INFO, "the node answers again")
 
     def _declare_again(self) -> Steps[None]:
-        log.warning("the node has a new identity, and has lost what only it held")
+        report(logging.WARNING, "the node has a new identity, and has lost what only it held")
         for (_, name), request in list(self.declarations.items()):
             try:
                 yield from self.ask(request, deadline_in(PROBE_SECONDS))
             except Error as error:
                 if self.is_transient(error):
                     raise
-                log.error("%s cannot be declared again: %s", name, error)
+                report(logging.ERROR, f"{name} cannot be declared again: {error}")
 
     def close(self) -> None:
-        with self._lock:
-            self.is_closed, connections = True, list(self._connections)
+        self.is_closed, connections = True, list(self._connections)
         for connection in connections:
             connection.close()

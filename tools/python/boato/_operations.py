@@ -8,18 +8,21 @@ from __future__ import annotations
 
 import contextlib
 import datetime
+import itertools
+import logging
 from abc import ABC, abstractmethod
 from collections import deque
-from typing import Generic, Iterable, Literal, Mapping, TypeVar, Union
+from typing import Any, Generic, Iterable, Iterator, Literal, Mapping, TypeVar, Union
 
 from ._admin import Admin, Json, Setting, with_units
-from ._cursor import Cursor
-from ._errors import Error, MissedEvents, Timeout, log
+from ._cursor import Cursor, current_worker
+from ._errors import Error, MissedEvents, Timeout, error_of, log
 from ._items import event_of, gap_of
-from ._messages import Attributes, Bounds, Data, Event, Gap, Item, Message, Page, Payload, Status, checked_text
+from ._messages import Attributes, Bounds, Data, Event, Gap, Item, Member, Message, Page, Payload, Status, checked_text
+from ._owner import report, start, step
 from ._sender import SHORT_BYTES_MAX, Outlet, Sender
 from ._sender import Publication as Publication
-from ._steps import Channel, Process, Steps, at_once, deadline_in, microseconds, require_own, seconds_until
+from ._steps import Channel, Process, Steps, Taken, deadline_in, microseconds, require_own, seconds_until
 
 T = TypeVar("T")
 Options = Mapping[str, object]
@@ -34,6 +37,11 @@ def position_text(position: Position) -> str:
     if isinstance(position, datetime.timedelta):
         return f"{round(position.total_seconds() * 1000)}ms-ago"
     return str(position)
+
+
+def _receipt_of(sending: Steps[Publication], timeout: float) -> Steps[int]:
+    sent = yield from sending
+    return (yield from sent.wait(timeout))
 
 
 class Topic(Outlet):
@@ -70,11 +78,25 @@ class Topic(Outlet):
         """
         options = {"to": to, "members": members, "any": any, "expect": expect, "receipt": receipt,
                    "producer": producer, "sequence": sequence}
-        message = Message(payload, key, content_type, attributes, ttl)
-        sent = yield from self._accepted(message, options, deadline_in(timeout))
+        self.sender.end_burst()
+        return self._tracked(Message(payload, key, content_type, attributes, ttl), options, deadline_in(timeout))
+
+    def _tracked(self, message: Message, options: Options, deadline: float) -> Steps[Publication]:
         self.sender.flush_at_exit()
+        sent = yield from self._accepted(message, options, deadline)
         sent.track()
         return sent
+
+    def send_plain(self, payload: bytes) -> Steps[Publication]:
+        """send() without options, if the sender has declined the offer."""
+        self.sender.end_burst()
+        return self._send_plain(payload, deadline_in(10))
+
+    def _send_plain(self, payload: bytes, deadline: float) -> Steps[Publication]:
+        self.sender.flush_at_exit()
+        yield from self.sender.flush(deadline)
+        sent = len(payload) <= self.accepted_bytes and self.send_alone(payload)
+        return sent or (yield from self._tracked(Message(payload), {}, deadline))
 
     def publish(self, /, payload: Payload, *, key: Data = b"", content_type: str = "",
                 attributes: Attributes | None = None, ttl: float = 0, to: str | None = None, members: str | None = None,
@@ -84,8 +106,8 @@ class Topic(Outlet):
         options = {"to": to, "members": members, "any": any, "expect": expect, "receipt": receipt,
                    "producer": producer, "sequence": sequence}
         message = Message(payload, key, content_type, attributes, ttl)
-        sent = yield from self._accepted(message, options, deadline_in(timeout))
-        return (yield from sent.wait(timeout))
+        self.sender.end_burst()
+        return _receipt_of(self._accepted(message, options, deadline_in(timeout)), timeout)
 
     def publish_all(self, /, events: Iterable[Payload | Message], *, receipt: Receipt | None = None,
                     producer: str | None = None, sequence: int | None = None, timeout: float = 10) -> Steps[int]:
@@ -99,9 +121,12 @@ class Topic(Outlet):
         if len({message.ttl for message in messages}) != 1:
             raise Error("not_allowed", "publish_all takes 1 to 65536 events with the same time to live")
         options, deadline = {"receipt": receipt, "producer": producer, "sequence": sequence}, deadline_in(timeout)
+        self.sender.end_burst()
+        return _receipt_of(self._all_accepted(messages, options, deadline), timeout)
+
+    def _all_accepted(self, messages: list[Message], options: Options, deadline: float) -> Steps[Publication]:
         yield from self.sender.flush(deadline)
-        sent = yield from self._send_all(messages, options, deadline)
-        return (yield from sent.wait(timeout))
+        return (yield from self._send_all(messages, options, deadline))
 
     def read(self, /, first: int = 1, bytes_max: int = 1 << 20, timeout: float = 10) -> Steps[Page]:
         """Reads a total order from a number on, until the payloads reach `bytes_max`. It waits for no new event."""
@@ -122,7 +147,7 @@ class Topic(Outlet):
         """Waits until the topic has so many subscribers."""
 
 
-class Lease(ABC):
+class Lease(Taken):
     """Dropping an unsettled lease gives the message back, which counts as a try."""
 
     def __init__(self, event: Event, tries: int) -> None:
@@ -131,10 +156,6 @@ class Lease(ABC):
     @abstractmethod
     def _act(self, action: str, seconds: float, deadline: float) -> Steps[None]:
         """`action` is "ack", "nack" or "extend"."""
-
-    @abstractmethod
-    def give_back(self, counts_as_try: bool) -> None:
-        """Does not wait."""
 
     def _settle(self, action: str, seconds: float, timeout: float) -> Steps[None]:
         if self.is_settled:
@@ -167,7 +188,7 @@ class Lease(ABC):
                 if error.code != "unknown":
                     raise
                 self.is_settled = True
-                log.warning("%s", error)
+                report(logging.WARNING, str(error))
         elif not self.is_settled:
             self.is_settled = True
             self.give_back(counts_as_try=True)
@@ -185,8 +206,7 @@ class Queue(ABC):
         No consumer gets it before `delay` has passed. For ten minutes, another put with the same `once` adds nothing.
         """
         message = Message(payload, key, content_type, attributes, ttl)
-        sent = yield from self._put(message, delay, once, deadline_in(timeout))
-        return (yield from sent.wait(timeout))
+        return _receipt_of(self._put(message, delay, once, deadline_in(timeout)), timeout)
 
     @abstractmethod
     def get(self, /, timeout: float | None = None) -> Steps[Lease]:
@@ -208,11 +228,23 @@ class Request(ABC):
 
 
 class Source(ABC, Generic[T]):
-    """Items that arrive on a channel of their own."""
+    """Items that arrive on a channel of their own. The owner thread fills `arrived`, and the application takes from it.
+
+    Python 3.11 and later run signal handlers only after a call of a C function, at the start of a Python function, and
+    at the end of a loop's body. None of these may lie between taking an item and returning it to the application.
+    """
+
+    pid, is_closed = 0, False
 
     def __init__(self) -> None:
-        self.pid = Process.current
         self.arrived: deque[T] = deque()
+        # A for statement pops from it without a call.
+        self._taking: Iterator[T] = itertools.starmap(self.arrived.popleft, itertools.repeat(()))
+        self.pid = Process.current
+
+    def __del__(self, process: type[Process] = Process) -> None:
+        if self.pid == process.current and not self.is_closed:
+            start(self.closing())
 
     @abstractmethod
     def channel(self) -> Channel:
@@ -233,12 +265,15 @@ class Source(ABC, Generic[T]):
     def close(self) -> None:
         pass
 
+    def closing(self) -> Steps[None]:
+        return step(self.close)
+
     def leave(self, failed: bool) -> Steps[None]:
         """Ends a `with` block."""
-        self.close()
-        return at_once(None)
+        return self.closing()
 
     def await_item(self, deadline: float) -> Steps[None]:
+        """It takes nothing, so it can be interrupted at no cost."""
         require_own(self.pid)
         while not self.arrived:
             with self.channel().watching() as arrival:
@@ -247,21 +282,31 @@ class Source(ABC, Generic[T]):
                 except Error as error:
                     yield from self._recover(error, deadline)
                     continue
-                if not self.arrived:
-                    if seconds_until(deadline) == 0:
-                        raise Timeout("timeout", "no item came in time")
-                    yield arrival, deadline
+                if self.arrived:
+                    return
+                if seconds_until(deadline) == 0:
+                    raise Timeout("timeout", "no item came in time")
+                yield arrival, deadline
 
-    def _pop(self) -> T:
-        """Raises IndexError if another thread was faster."""
-        return self.arrived.popleft()
+    def take(self) -> T | None:
+        """Any thread. None: await_item() must run."""
+        require_own(self.pid)
+        try:
+            for item in self._taking:
+                return item
+        except IndexError:
+            pass
+        return None
 
-    def item(self, /, timeout: float | None = None) -> Steps[T]:
-        deadline = deadline_in(timeout)
-        while True:
-            yield from self.await_item(deadline)
-            with contextlib.suppress(IndexError):
-                return self._pop()
+
+def _raise_for(item: Gap | Status) -> None:
+    if isinstance(item, Gap):
+        count = item.missing or "an unknown number of"
+        raise MissedEvents(item.reason, f"{count} events of {item.topic} will not come: {item.reason}")
+    if item.state == "fenced":
+        raise Error("fenced", f"another subscriber has taken over the cursor of {item.topic}")
+    if item.state == "topic_refused":
+        log.warning("%s: %s", item.topic, item.detail)
 
 
 class Subscription(Source[Item]):
@@ -276,79 +321,68 @@ class Subscription(Source[Item]):
     def _save_processed(self, deadline: float) -> Steps[None]:
         """Commits, and waits for the replicas."""
 
-    def report_processed(self, asks_for_next: bool) -> None:
-        if (cursor := self.cursor) and self.pid == Process.current:
-            with cursor.lock, contextlib.suppress(Error):
-                if asks_for_next:
-                    cursor.finish()
-                if cursor.is_due(at_once=not (asks_for_next and self.arrived)):
-                    self._tell_processed(cursor)
+    def report_processed(self) -> None:
+        if (cursor := self.cursor) and self.pid == Process.current and cursor.replay() and cursor.commits_itself:
+            with contextlib.suppress(Error):
+                self._tell_processed(cursor)
 
-    def __del__(self) -> None:
-        self.report_processed(asks_for_next=False)
+    def await_item(self, deadline: float) -> Steps[None]:
+        self.report_processed()
+        yield from super().await_item(deadline)
 
-    def _pop(self) -> Item:
-        if not self.cursor:
-            return self.arrived.popleft()
-        with self.cursor.lock:
-            self.cursor.hand_out(item := self.arrived.popleft())
-            return item
-
-    def item(self, /, timeout: float | None = None) -> Steps[Item]:
-        """Waits for the next event, gap or status."""
-        self.report_processed(asks_for_next=True)
-        return super().item(timeout)
-
-    def try_get(self) -> Event | None:
-        """The shortcut for an event that has arrived. None: get() must take over."""
+    def take(self) -> Item | None:
         if self.pid != Process.current:
-            return None
+            require_own(self.pid)
+        if cursor := self.cursor:
+            cursor.finish()
+            if self.arrived and cursor.is_report_due():
+                start(step(self.report_processed))
+            worker = current_worker()
         try:
-            if self.cursor:
-                with self.cursor.lock:
-                    self.report_processed(asks_for_next=True)
-                    item = self._pop() if isinstance(self.arrived[0], Event) else None
-            else:
-                item = self.arrived.popleft()
+            for item in self._taking:
+                if cursor:
+                    cursor.journal += (item,)  # append() would be a call
+                    cursor.worker = worker
+                return item
         except IndexError:
-            return None
-        if item is None or isinstance(item, Event):
-            return item
-        self.arrived.appendleft(item)
+            pass
         return None
 
+    def take_event(self) -> Event | None:
+        """Like take(), but it passes over statuses, and raises MissedEvents at a gap."""
+        while True:
+            item: Any = self.take()
+            if item is None or item.__class__ is Event:
+                return item  # type: ignore[no-any-return]
+            try:
+                _raise_for(item)
+            except Error:
+                raise
+            except BaseException:
+                self.arrived.appendleft(item)
+                raise
+
     def leave(self, failed: bool) -> Steps[None]:
+        if not (self.cursor and self.cursor.commits_itself and self.is_durable and self.pid == Process.current):
+            return self.closing()
+        if not failed:
+            self.cursor.finish_own()
+        return self._commit_and_close(deadline_in(1 if failed else 10))
+
+    def _commit_and_close(self, deadline: float) -> Steps[None]:
         try:
-            if self.cursor and self.cursor.commits_itself and self.is_durable and self.pid == Process.current:
-                with self.cursor.lock:
-                    if not failed:
-                        self.cursor.finish_own()
-                yield from self._save_processed(deadline_in(1 if failed else 10))
+            yield from self._save_processed(deadline)
         except Error as error:
             if error.code != "closed":
-                log.warning("the last events may come again: %s", error)
+                report(logging.WARNING, f"the last events may come again: {error}")
         finally:
             self.close()
-
-    def get(self, /, timeout: float | None = None) -> Steps[Event]:
-        """Waits for the next event. Raises MissedEvents at a gap."""
-        deadline = deadline_in(timeout)
-        while not isinstance(item := (yield from self.item(seconds_until(deadline))), Event):
-            if isinstance(item, Gap):
-                count = item.missing or "an unknown number of"
-                raise MissedEvents(item.reason, f"{count} events of {item.topic} will not come: {item.reason}")
-            if item.state == "fenced":
-                raise Error("fenced", f"another subscriber has taken over the cursor of {item.topic}")
-            if item.state == "topic_refused":
-                log.warning("%s: %s", item.topic, item.detail)
-        return item
 
     def commit(self, /, timeout: float = 10) -> Steps[None]:
         """For a durable subscription or a group: all events so far are processed."""
         require_own(self.pid)
         if self.cursor:
-            with self.cursor.lock:
-                self.cursor.finish()
+            self.cursor.finish()
         return self._save_processed(deadline_in(timeout))
 
     @abstractmethod
@@ -365,9 +399,13 @@ class Group(Topic):
     def join(self, /, timeout: float = 10) -> Steps[Subscription]:
         """Makes the peer a member until the subscription closes. Its statuses tell who joins and leaves."""
 
-    @abstractmethod
     def members(self, /, timeout: float = 10) -> Steps[list[str]]:
         """The ids of the members. The error "not_allowed" means that they are hidden."""
+        return [member.id for member in (yield from self.describe_members(timeout))]
+
+    @abstractmethod
+    def describe_members(self, /, timeout: float = 10) -> Steps[list[Member]]:
+        """Like members(), with the name and the attributes of each."""
 
 
 class KeyValue(ABC):
@@ -392,6 +430,11 @@ class KeyValue(ABC):
 
 
 class Peer(ABC):
+    sender: Sender
+    _is_closing = _has_closed = False
+    _closers = 0  # the calls of close() that are waiting
+    _close_failure: Error | None = None  # until a caller has seen it
+
     @abstractmethod
     def identity(self) -> tuple[str, str]:
         """The id and the address."""
@@ -512,5 +555,35 @@ class Peer(ABC):
         """Receives the requests that match the pattern. Responders with the same group share them."""
 
     @abstractmethod
+    def _close(self, timeout: float) -> Steps[None]:
+        pass
+
+    def _close_to_the_end(self, timeout: float) -> Steps[None]:
+        try:
+            yield from self._close(timeout)
+        except Error as error:
+            self._close_failure = error_of(error.code, str(error))
+        finally:
+            self._has_closed = True
+        if not self._closers:
+            self._raise_close_failure()  # start() logs it
+
+    def _raise_close_failure(self) -> None:
+        if self._close_failure:
+            code, detail, self._close_failure = self._close_failure.code, str(self._close_failure), None
+            raise error_of(code, detail)
+
     def close(self, /, timeout: float = 10) -> Steps[None]:
-        """Raises Timeout if other peers have not acknowledged all events."""
+        """Raises Timeout if other peers have not acknowledged all events. If it is interrupted, the closing goes on."""
+        if self.sender.pid != Process.current:
+            return
+        if not self._is_closing:
+            self._is_closing = True
+            start(self._close_to_the_end(timeout))
+        self._closers += 1
+        try:
+            while not self._has_closed:
+                yield None, deadline_in(0.001)
+        finally:
+            self._closers -= 1
+        self._raise_close_failure()

@@ -9,10 +9,11 @@ from typing import Any, Callable, Concatenate, Generic, Iterator, Mapping, Param
 
 from . import _admin, _remote
 from . import _operations as ops
-from ._errors import Error, MissedEvents, log
-from ._facade import Facade, PeerFacade, described_by, is_open, retry_pauses, send_at_once
-from ._messages import Event
-from ._steps import Steps, run
+from ._errors import Error, MissedEvents, log, thread_error
+from ._facade import Facade, PeerFacade, described_by, is_open, plain_payload, retry_pauses
+from ._messages import Event, Item
+from ._owner import run, same, step
+from ._steps import Steps, deadline_in
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -25,24 +26,33 @@ Addresses = str | Sequence[str]
 def _wrapping(operation: Callable[Concatenate[Inner, P], Steps[T]],
               wrap: Callable[[T], R]) -> Callable[Concatenate[Facade[Inner], P], R]:
     def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> R:
-        return wrap(run(getattr(self._inner, operation.__name__)(*arguments, **options)))
+        return run(getattr(self._inner, operation.__name__)(*arguments, **options), wrap)
     return described_by(operation, method)
 
 
 def _blocking(
     operation: Callable[Concatenate[Inner, P], Steps[T]]
 ) -> Callable[Concatenate[Facade[Inner], P], T]:
-    def same(value: T) -> T:
-        return value
-    return _wrapping(operation, same)
+    wrap: Callable[[T], T] = same
+    return _wrapping(operation, wrap)
 
 
 def _sending(operation: Callable[Concatenate[Inner, P], Steps[ops.Publication]]
              ) -> Callable[Concatenate[Facade[Inner], P], Publication]:
     def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> Publication:
-        sent = send_at_once(self._inner, arguments[0]) if len(arguments) == 1 and not options else None
-        return Publication(sent or run(operation(self._inner, *arguments, **options)))
+        topic: Any = self._inner
+        if (payload := plain_payload(arguments, options)) is None:
+            return run(operation(topic, *arguments, **options), Publication)
+        sender = topic.sender
+        return Publication(sender.offer(topic, payload) or sender.note_sent(run(topic.send_plain(payload))))
     return described_by(operation, method)
+
+
+def _next(source: ops.Source[Any], take: Callable[[], T | None], timeout: float | None) -> T:
+    deadline = deadline_in(timeout)
+    while (item := take()) is None:
+        run(source.await_item(deadline))
+    return item
 
 
 def _until_closed(take: Callable[[], T]) -> Iterator[T]:
@@ -110,11 +120,11 @@ class _Stream(Generic[R]):
 
     def fileno(self) -> int:
         """After get(0) has raised Timeout, this descriptor becomes readable when there is an item."""
-        return int(self._inner.fileno())
+        return run(step(self._inner.fileno))
 
     def close(self) -> None:
         """Ends the iteration and the callback."""
-        self._inner.close()
+        run(self._inner.closing())
 
     def each(self: Self, callback: Callable[[Any], object], *, retry: bool = False) -> Self:
         """Calls `callback` for each one, in a thread of its own. The logger "boato" gets gaps and exceptions.
@@ -122,7 +132,10 @@ class _Stream(Generic[R]):
         With `retry`, a callback that raises gets the same event again, after pauses from 0.1 to 10 seconds. Later
         events wait, and the event is not committed. Without it, the event counts as processed.
         """
-        threading.Thread(target=self._serve, args=(callback, retry), daemon=True, name="boato callback").start()
+        try:
+            threading.Thread(target=self._serve, args=(callback, retry), daemon=True, name="boato callback").start()
+        except RuntimeError as error:
+            raise thread_error(error) from None
         return self
 
     def _serve(self, callback: Callable[[R], object], retry: bool) -> None:
@@ -161,13 +174,16 @@ class _Stream(Generic[R]):
 class Subscription(Facade[ops.Subscription], _Stream[Event]):
     """Iteration gives the events until the subscription or the peer closes. It raises MissedEvents at a gap."""
 
-    item = _blocking(ops.Subscription.item)
     commit = _blocking(ops.Subscription.commit)
     seek = _blocking(ops.Subscription.seek)
 
     def get(self, timeout: float | None = None) -> Event:
         """Waits for the next event. Raises MissedEvents at a gap."""
-        return self._inner.try_get() or run(self._inner.get(timeout))
+        return self._inner.take_event() or _next(self._inner, self._inner.take_event, timeout)
+
+    def item(self, timeout: float | None = None) -> Item:
+        """Waits for the next event, gap or status."""
+        return _next(self._inner, self._inner.take, timeout)  # type: ignore[return-value]  # mypy widens the union
 
 
 class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
@@ -175,7 +191,7 @@ class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
 
     def get(self, timeout: float | None = None) -> ops.Request:
         """Waits for the next request."""
-        return run(self._inner.item(timeout))
+        return _next(self._inner, self._inner.take, timeout)
 
 
 class Group(Facade[ops.Group]):
@@ -185,6 +201,7 @@ class Group(Facade[ops.Group]):
     publish = _blocking(ops.Group.publish)
     join = _wrapping(ops.Group.join, Subscription)
     members = _blocking(ops.Group.members)
+    describe_members = _blocking(ops.Group.describe_members)
 
 
 class KeyValue(Facade[ops.KeyValue]):
@@ -245,8 +262,9 @@ class Peer(PeerFacade):
         data_dir: str | os.PathLike[str] | None = None,
         guest: bool = False,
         leaf: bool = False,
+        discover: bool = False,
         settings: Mapping[str, object] | None = None,
-        wait: bool = True,
+        wait: bool | None = None,
         timeout: float = 10,
     ) -> None:
         """Returns when the peer has joined the overlay. With wait=False it returns at once, and keeps dialling.
@@ -254,18 +272,24 @@ class Peer(PeerFacade):
         `invitation` is a file of `boato invite`, or its line. It has all that a guarded overlay needs.
         `settings` has further configuration keys, such as "log.level". A guest is never a replica.
         A leaf carries no traffic for others. With a `data_dir`, it keeps its events there while it is offline.
+        A leaf that cannot join logs a warning and starts offline, unless wait=True.
+        With `discover`, the peer finds those on its network segment that have the same network key.
         """
         from . import _embedded  # only this class needs the C library
         lists = {
             f"network.{key}": value if value is None or isinstance(value, str) else ",".join(value)
             for key, value in (("join", join or None), ("listen", listen))
         }
-        inner = _embedded.Peer({**lists, "node.name": name, "network.name": network, "network.key_file": key_file,
-                                "node.data_dir": data_dir, "guest": guest, "invitation": invitation,
-                                "node.leaf": leaf or None, **(settings or {})})
-        if wait:
+        options: dict[str, object] = {
+            **lists, "node.name": name, "network.name": network, "network.key_file": key_file,
+            "node.data_dir": data_dir, "guest": guest, "invitation": invitation, "node.leaf": leaf or None,
+            "network.discover": discover or None, **(settings or {})}
+        may_start_offline = wait is None and str(options["node.leaf"]).lower() == "true"
+        run(step(same, None))  # a peer is of no use if the owner thread cannot start
+        inner = _embedded.Peer(options)
+        if wait or wait is None:
             try:
-                run(inner.wait_joined(timeout))
+                run(inner.join_or_go_offline(timeout) if may_start_offline else inner.wait_joined(timeout))
             except BaseException:
                 inner.abandon()
                 raise

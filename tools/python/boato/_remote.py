@@ -14,12 +14,12 @@ from . import _operations as ops
 from . import _sender
 from ._connection import Json, NodeFinder
 from ._errors import Error, Timeout
-from ._items import event_of, fields_of
-from ._messages import Attributes, Data, Event, Message, Payload, bytes_of, checked_text
+from ._items import event_of, fields_of, member_of
+from ._messages import Attributes, Data, Event, Member, Message, Payload, bytes_of, checked_text
 from ._node import Node
 from ._remote_queues import GET_GRACE_SECONDS, Prefetcher, take_one
 from ._remote_streams import Responder, Source, Subscription
-from ._steps import Call, Process, Steps, at_once, deadline_in, microseconds, seconds_until
+from ._steps import Call, Steps, at_once, deadline_in, microseconds, seconds_until
 
 
 class Sender(_sender.Sender):
@@ -35,32 +35,23 @@ class Sender(_sender.Sender):
     def _await_transport(self, deadline: float) -> Steps[None]:
         yield from self.node.persist(lambda: at_once(self.node.shared("publishing")), deadline)
 
-    def _collect_receipts(self) -> bool:
-        for channel in {call.channel for call in self._unconfirmed.copy()}:
-            channel.refresh()
-        return bool(self._unconfirmed)
-
     def _await_receipts(self, deadline: float) -> Steps[None]:
         for call in self._unconfirmed.copy():
-            while not call.done:
-                if seconds_until(deadline) == 0:
-                    raise Timeout("timeout", "a receipt did not come in time")
-                yield call, min(deadline, deadline_in(0.05))
-                call.channel.refresh()
+            yield call, deadline
+            if not call.done:
+                raise Timeout("timeout", "a receipt did not come in time")
 
     def publish(self, fields: Json, payload: bytes | None, deadline: float,
                 staged: list[Message] | None = None) -> Steps[ops.Publication]:
         """Waits until the node has accepted the event."""
         def attempt() -> Steps[ops.Publication]:
             connection = self.node.shared("publishing")
-            with connection.lock:
-                for message in staged or ():
-                    connection.tell({"do": "pub", "stage": True, **fields_of(message)}, message.payload)
-                call = connection.ask({"do": "pub", **fields}, payload, lambda _: accepted.finish())
-                accepted = Call(connection)
-                self.expect(call)
-                call.on_done.append(lambda: accepted.finish(error=call.error))  # a refusal comes instead
-            yield from connection.drain(deadline)
+            for message in staged or ():
+                connection.tell({"do": "pub", "stage": True, **fields_of(message)}, message.payload)
+            call = connection.ask({"do": "pub", **fields}, payload, lambda _: accepted.finish())
+            accepted = Call(connection)
+            self.expect(call)
+            call.on_done.append(lambda: accepted.finish(error=call.error))  # a refusal comes instead
             yield from accepted.outcome(deadline, "the node's acceptance")
             return Publication(self, call)
         return self.node.persist(attempt, deadline, repeatable=False)
@@ -71,11 +62,9 @@ class Publication(ops.Publication):
         self._sender, self._call = sender, call
 
     def track(self) -> None:
-        with self._call.channel.lock:
-            if self._call.done:
-                return self._note_failure()
-            self._call.on_done.append(self._note_failure)
-        self._sender.keep_sending()
+        if self._call.done:
+            return self._note_failure()
+        self._call.on_done.append(self._note_failure)
 
     def _note_failure(self) -> None:
         if self._call.error:
@@ -85,8 +74,7 @@ class Publication(ops.Publication):
         try:
             receipt = yield from self._call.outcome(deadline_in(timeout), "the receipt")
         finally:
-            with self._call.channel.lock:
-                self._sender.failures.pop(self, None)
+            self._sender.failures.pop(self, None)
         return int(receipt["number"])
 
 
@@ -102,13 +90,12 @@ class Batch(_sender.Batch):
                 return False
             self.fail(range(len(self.payloads)), error)
             return True
-        with connection.lock:
-            call = connection.try_publish(self.outlet.name, self.payloads, self._on_outcome)
-            if call:
-                self._numbers: list[int | None] = [None] * len(self.payloads)
-                self._call, self._missing, self.payloads = call, len(self.payloads), []
-                call.on_done.append(self._on_done)
-                self.sender.expect(call)
+        call = connection.try_publish(self.outlet.name, self.payloads, self._on_outcome)
+        if call:
+            self._numbers: list[int | None] = [None] * len(self.payloads)
+            self._call, self._missing, self.payloads = call, len(self.payloads), []
+            call.on_done.append(self._on_done)
+            self.sender.expect(call)
         return call is not None
 
     def _on_outcome(self, index: int, count: int, outcome: int | Error) -> None:
@@ -128,10 +115,9 @@ class Batch(_sender.Batch):
     def receipt(self, index: int, deadline: float) -> Steps[int]:
         if self._numbers[index] is None:
             yield self._call, deadline
-        with self._call.channel.lock:
-            if self._numbers[index] is None and not self._call.done:
-                raise Timeout("timeout", "the receipt did not come in time")
-            return self._numbers[index] or 0
+        if self._numbers[index] is None and not self._call.done:
+            raise Timeout("timeout", "the receipt did not come in time")
+        return self._numbers[index] or 0
 
 
 class Topic(ops.Topic):
@@ -155,13 +141,12 @@ class Topic(ops.Topic):
         return Batch(self.sender, self)
 
     def send_alone(self, payload: bytes) -> ops.Publication | None:
-        batch = self.new_batch()
-        batch.payloads.append(payload)
+        batch, sent = self.new_batch(), _sender.BatchedPublication(self, payload)
+        sent.join(batch)
         if not batch.transmit() or batch.payloads:
             self.sender.failures.pop((batch, 0), None)  # the caller tries again, and raises
             return None
-        self.sender.keep_sending()
-        return _sender.BatchedPublication(batch, 0)
+        return sent
 
     def wait_subscribers(self, count: int = 1, timeout: float = 10) -> Steps[None]:
         if count > 0:
@@ -193,9 +178,9 @@ class Group(Topic, ops.Group):
     def join(self, timeout: float = 10) -> Steps[ops.Subscription]:
         return self._peer.stream({**self._request, "join": True}, deadline_in(timeout))
 
-    def members(self, timeout: float = 10) -> Steps[list[str]]:
+    def describe_members(self, timeout: float = 10) -> Steps[list[Member]]:
         items = yield from self._peer.query({**self._request, "members": True}, deadline_in(timeout))
-        return [item["id"] for item in items]
+        return [member_of(item) for item in items]
 
 
 class KeyValue(ops.KeyValue):
@@ -226,6 +211,8 @@ class KeyValue(ops.KeyValue):
 
 
 class Peer(ops.Peer):
+    sender: Sender
+
     def __init__(self, node: Node) -> None:
         self.node, self.sender = node, Sender(node)
         self.sources: weakref.WeakSet[Source[Any]] = weakref.WeakSet()
@@ -312,9 +299,7 @@ class Peer(ops.Peer):
         yield from responder.start(deadline_in(10))
         return responder
 
-    def close(self, timeout: float = 10) -> Steps[None]:
-        if self.node.pid != Process.current:
-            return
+    def _close(self, timeout: float) -> Steps[None]:
         deadline = deadline_in(timeout)
         try:
             yield from self.sender.close(deadline)

@@ -10,8 +10,9 @@ from ._connection import Connection, Json
 from ._errors import Error, Timeout
 from ._items import event_of
 from ._node import PROBE_SECONDS, Node
+from ._owner import start, step
 from ._remote_streams import Source
-from ._steps import Call, Steps, deadline_in, microseconds, run
+from ._steps import Call, Process, Steps, deadline_in, microseconds
 
 GET_GRACE_SECONDS = 1  # how long a get with a short timeout waits for a message that is known to wait
 
@@ -24,8 +25,8 @@ class Lease(ops.Lease):
         self.owner: object = None  # keeps the connection open
 
     def __del__(self) -> None:
-        if not self.is_settled:
-            self.give_back(counts_as_try=True)
+        if not self.is_settled and self._connection.pid == Process.current:
+            start(step(self.give_back, True))
 
     def _act(self, action: str, seconds: float, deadline: float) -> Steps[None]:
         request = {**self._request, "action": action, "duration_us": None if action == "ack" else microseconds(seconds)}
@@ -71,13 +72,13 @@ class Take:
 
     def stop(self) -> None:
         """Ends the request. A message can still arrive before the node's answer."""
-        with self._connection.lock, contextlib.suppress(Error):
+        with contextlib.suppress(Error):
             if not self.call.done and not self._is_stopped:
                 self._is_stopped = True
                 self._connection.tell({"do": "queue", "action": "cancel", "take": self.call.key})
 
     def cancel(self) -> None:
-        with self._connection.lock, contextlib.suppress(Error):
+        with contextlib.suppress(Error):
             self._is_cancelled = True
             self._release()
             self.stop()
@@ -96,10 +97,8 @@ def take_one(node: Node, request: Json, timeout: float | None) -> Steps[ops.Leas
     def attempt() -> Steps[ops.Lease]:
         connection = node.shared("leases")
         supported = yield from _supported(request, connection)
-        with connection.lock:
-            take = Take(node, connection, supported)
+        take = Take(node, connection, supported)
         try:
-            yield from connection.drain(deadline)
             yield take.arrival, deadline
             if not take.arrival.done and (timeout or 0) < GET_GRACE_SECONDS:
                 question = {"do": "queue", "action": "info", "queue": request["queue"]}
@@ -139,19 +138,19 @@ class Prefetcher(Source[Lease]):
         return _supported(self.request, connection)
 
     def get(self, timeout: float | None) -> Steps[ops.Lease]:
-        while not self._has_started:
-            if not self._resuming.acquire(blocking=False):
-                yield None, deadline_in(0.01)
-                continue
+        while self._is_opening and not self._has_started:
+            yield None, deadline_in(0.01)
+        if not self._has_started:
+            self._is_opening = True
             try:
-                if not self._has_started:
-                    (yield from self.node.persist(lambda: self._open(resumes=False), deadline_in(timeout))).finish()
-                    self._has_started = True
+                (yield from self.node.persist(lambda: self._open(resumes=False), deadline_in(timeout))).finish()
+                self._has_started = True
             finally:
-                self._resuming.release()
+                self._is_opening = False
         if self.stream.done:
             self._release_arrived()
-        lease = yield from self.item(timeout)
+        yield from self.await_item(deadline_in(timeout))
+        lease = self.arrived.popleft()
         lease.owner = self
         return lease
 
@@ -162,18 +161,18 @@ class Prefetcher(Source[Lease]):
 
     def hand_back(self, deadline: float) -> Steps[None]:
         """Releases the prefetched messages and closes the connection. An unreleased message counts as tried."""
-        if not self._has_started or self._is_closed:
+        if not self._has_started or self.is_closed:
             return
         with contextlib.suppress(Error):
             yield from self.connection.answer({"do": "queue", "action": "cancel", "take": self.stream.key}, deadline)
         self._release_arrived()
         with contextlib.suppress(Error):  # the node reads requests in order, so this answer confirms the releases
             yield from self.connection.answer({"do": "status"}, deadline)
-        super().close()
+        self.close()
+
+    def closing(self) -> Steps[None]:
+        return self.hand_back(deadline_in(GET_GRACE_SECONDS))
 
     def close(self) -> None:
-        run(self.hand_back(deadline_in(GET_GRACE_SECONDS)))
+        self._release_arrived()
         super().close()
-
-    def __del__(self) -> None:
-        self.close()

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 import contextlib
-import functools
+import logging
 import select
-import threading
 from abc import abstractmethod
 from collections import deque
 from typing import Callable, Sequence, TypeVar
@@ -13,11 +12,12 @@ from typing import Callable, Sequence, TypeVar
 from . import _operations as ops
 from ._connection import Connection, Json
 from ._cursor import Cursor
-from ._errors import Error, Timeout, error_of, log
+from ._errors import Error, Timeout, error_of
 from ._items import event_of, gap_of
 from ._messages import Event, Gap, Item, Message, Payload, Status, checked_text
 from ._node import PROBE_SECONDS, RETRY_SECONDS, Node
-from ._steps import Call, Process, Steps, at_once, deadline_in, run, when_dropped
+from ._owner import report, run, start, step
+from ._steps import Call, Process, Steps, at_once, deadline_in
 
 T = TypeVar("T")
 BUFFERED_ITEMS_MAX = 1000
@@ -31,11 +31,9 @@ class Source(ops.Source[T]):
 
     def __init__(self, node: Node, request: Json) -> None:
         super().__init__()
-        self.node, self.request, self._is_closed = node, request, False
-        self._resuming = threading.Lock()
+        self.node, self.request = node, request
+        self._is_opening = self._has_connection = False
         self._readable: select.epoll | None = None
-        self._current: list[Connection] = []
-        when_dropped(self, functools.partial(_close_all, self._current))
 
     @abstractmethod
     def _listen(self, connection: Connection) -> Callable[[Json], None]:
@@ -49,7 +47,7 @@ class Source(ops.Source[T]):
         connection = self.node.connect()
         connection.greet()
         request = yield from self._request_for(connection, resumes)
-        if self._is_closed:
+        if self.is_closed:
             raise Error("closed", "the subscription is closed")
         listener, accepted = self._listen(connection), Call(connection)
 
@@ -58,14 +56,14 @@ class Source(ops.Source[T]):
             accepted.finish()
         stream = connection.ask(request, on_item=on_item)
         stream.on_done.append(lambda: accepted.finish(error=stream.error))
-        # An endless request must not keep an event loop reading: the node's buffer is the backpressure.
+        # An endless request must not keep the connection being read: the node's buffer is the backpressure.
         connection.endless.add(stream)
         if self._readable:
             self._readable.unregister(self.connection.fileno())
             self._readable.register(connection.fileno(), select.EPOLLIN)
-        self.connection, self.stream = connection, stream
-        _close_all(self._current)
-        self._current.append(connection)
+        if self._has_connection:
+            self.connection.close()
+        self.connection, self.stream, self._has_connection = connection, stream, True
         return accepted
 
     def start(self, deadline: float) -> Steps[None]:
@@ -83,7 +81,7 @@ class Source(ops.Source[T]):
             raise
 
     def channel(self) -> Connection:
-        if self._is_closed or self.node.is_closed:
+        if self.is_closed or self.node.is_closed:
             raise Error("closed", "the subscription is closed")
         return self.connection
 
@@ -95,19 +93,19 @@ class Source(ops.Source[T]):
         return self._readable.fileno()
 
     def _fill(self) -> None:
-        self.channel().refresh()
+        self.channel().pump()
         if not self.arrived and self.stream.done:
             error = self.stream.error or Error("closed", "the subscription has ended")
             raise error_of(error.code, str(error))
 
     def _recover(self, error: Error, deadline: float) -> Steps[None]:
         def attempt() -> Steps[None]:
-            if self._resuming.acquire(blocking=False):
+            if self.stream.done and not self._is_opening:
+                self._is_opening = True
                 try:
-                    if self.stream.done:
-                        (yield from self._open(resumes=True)).finish()
+                    (yield from self._open(resumes=True)).finish()
                 finally:
-                    self._resuming.release()
+                    self._is_opening = False
         if not self.node.is_transient(error):
             raise error
         yield None, deadline_in(RETRY_SECONDS / 2)  # also keeps a caller of fileno() from spinning
@@ -120,15 +118,10 @@ class Source(ops.Source[T]):
             raise Timeout("timeout", "no item came in time, because the node is away")
 
     def close(self) -> None:
-        self._is_closed = True
-        if self.pid == Process.current:
-            _close_all(self._current)
+        self.is_closed = True
+        if self._has_connection and self.pid == Process.current:
+            self.connection.close()
             self.arrived.clear()
-
-
-def _close_all(connections: list[Connection]) -> None:
-    while connections:
-        connections.pop().close()
 
 
 class Intake:
@@ -230,11 +223,9 @@ class Subscription(Source[Item], ops.Subscription):
         connection = self.channel()
         try:
             # The answers follow the items that the node has sent, so waiting for them reads those ahead.
-            with self.cursor.lock:
-                if len(self.arrived) > BUFFERED_ITEMS_MAX and not self._is_paused:
-                    self._pause(True)
-                calls = [connection.ask(request) for request in self._commits(self.cursor, wait=True)]
-            yield from connection.drain(deadline)
+            if len(self.arrived) > BUFFERED_ITEMS_MAX and not self._is_paused:
+                self._pause(True)
+            calls = [connection.ask(request) for request in self._commits(self.cursor, wait=True)]
             for call in calls:
                 yield from call.outcome(deadline, "the node's answer")
         except Error:
@@ -244,12 +235,11 @@ class Subscription(Source[Item], ops.Subscription):
             raise Error("unknown", "the node has stopped, so the uncommitted events come again") from None
 
     def _seek(self, to: str, deadline: float) -> Steps[None]:
-        self.channel().refresh()
+        self.channel().pump()
         while self.stream.error:
             yield from self._recover(self.stream.error, deadline)
-        with self.channel().lock:
-            call = self.connection.ask({"do": "seek", "sub": self.stream.key, "to": to})
-            call.on_done.append(lambda: None if call.error else self._start_at(to))
+        call = self.connection.ask({"do": "seek", "sub": self.stream.key, "to": to})
+        call.on_done.append(lambda: None if call.error else self._start_at(to))
         yield from call.outcome(deadline, "the node's answer")
 
     def _start_at(self, position: str) -> None:
@@ -259,7 +249,7 @@ class Subscription(Source[Item], ops.Subscription):
             self.cursor.forget()
 
     def close(self) -> None:
-        self.report_processed(asks_for_next=False)
+        self.report_processed()
         super().close()
 
 
@@ -268,11 +258,14 @@ class Request(ops.Request):
         self._connection, self._number, self.event = connection, item["request"], event_of(item)
 
     def __del__(self) -> None:
-        if self._number:
-            with contextlib.suppress(Error):
-                self._connection.tell({"do": "reply", "request": self._number, "decline": True})
+        if self._number and self._connection.pid == Process.current:
+            start(step(self._decline))
 
-    def _answer(self, fields: Json, payload: bytes | None = None) -> None:
+    def _decline(self) -> None:
+        with contextlib.suppress(Error):
+            self._connection.tell({"do": "reply", "request": self._number, "decline": True})
+
+    def _answer(self, fields: Json, payload: bytes | None = None) -> Steps[None]:
         number, self._number = self._number, 0
         if not number:
             raise Error("not_allowed", "the request is answered already")
@@ -281,14 +274,14 @@ class Request(ops.Request):
         except Error:
             if not self._connection.failure or self._connection.failure.code != "unknown":
                 raise
-            log.warning("a reply was not sent, because the node has stopped")
-        run(self._connection.drain(deadline_in(10)))  # only a large reply waits, until the node has read it
+            report(logging.WARNING, "a reply was not sent, because the node has stopped")
+        yield from self._connection.drain(deadline_in(10))  # only a large reply waits, until the node has read it
 
     def reply(self, payload: Payload) -> None:
-        self._answer({}, Message(payload).payload)
+        run(self._answer({}, Message(payload).payload))
 
     def fail(self, reason: str) -> None:
-        self._answer({"fail": checked_text(reason)})
+        run(self._answer({"fail": checked_text(reason)}))
 
 
 class Responder(Source[ops.Request]):

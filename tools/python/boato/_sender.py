@@ -7,18 +7,18 @@ import contextlib
 import logging
 import os
 import sys
-import threading
 import time
 import weakref
 from abc import ABC, abstractmethod
+from collections import deque
 from typing import Iterable
 
 from ._errors import Error, Timeout, error_of, log
-from ._steps import Process, Steps, at_once, deadline_in, run, seconds_until
+from ._owner import finish_background, report, run, start
+from ._steps import Process, Steps, at_once, deadline_in, require_own, seconds_until
 
 BURST_SECONDS = 100e-6  # an event that follows the last one so closely waits for more
 LINGER_SECONDS = 0.002
-IDLE_SECONDS = 1
 BATCH_BYTES, EVENT_OVERHEAD = 1 << 17, 160  # at most 820 events
 SHORT_BYTES_MAX = 8192
 FAILURES_MAX = 10_000
@@ -42,8 +42,10 @@ class Publication(ABC):
 class Outlet(ABC):
     """What a sender needs from a topic."""
 
+    sender: Sender
     # Payloads up to this size need not wait for their acceptance, because a similar one was accepted.
     accepted_bytes = -1
+    any_thread_sends = False  # send_alone() needs nothing of the owner thread
 
     @abstractmethod
     def new_batch(self) -> Batch:
@@ -78,43 +80,54 @@ class Batch(ABC):
 
 
 class BatchedPublication(Publication):
-    __slots__ = "_batch", "_index"
+    """It has a batch and an index once the owner thread has seen it."""
 
-    def __init__(self, batch: Batch, index: int) -> None:
-        self._batch, self._index = batch, index
+    __slots__ = "outlet", "payload", "batch", "index"
+    batch: Batch
+    index: int
+
+    def __init__(self, outlet: Outlet, payload: bytes) -> None:
+        self.outlet, self.payload = outlet, payload
+
+    def join(self, batch: Batch) -> None:
+        self.batch, self.index = batch, len(batch.payloads)
+        batch.room -= len(self.payload) + EVENT_OVERHEAD
+        batch.payloads.append(self.payload)
+        self.payload = b""
 
     def wait(self, timeout: float = 10) -> Steps[int]:
-        batch, deadline = self._batch, deadline_in(timeout)
-        if batch.sender.open is batch:
+        sender, deadline = self.outlet.sender, deadline_in(timeout)
+        require_own(sender.pid)
+        sender.gather()
+        batch = self.batch
+        if batch in sender.batches:
             try:
-                yield from batch.sender.flush(deadline)
+                yield from sender.flush(deadline)
             except Error as error:
                 raise Timeout("timeout", f"the event is not sent yet: {error}") from None
-        number = 0 if self._index in batch.errors else (yield from batch.receipt(self._index, deadline))
-        if failure := batch.errors.get(self._index):
-            batch.sender.failures.pop((batch, self._index), None)
+        number = 0 if self.index in batch.errors else (yield from batch.receipt(self.index, deadline))
+        if failure := batch.errors.get(self.index):
+            sender.failures.pop((batch, self.index), None)
             raise error_of(failure.code, str(failure))
         return number
 
 
 class Sender:
-    """Each peer has one. Its thread sends the end of a burst, and runs only while send() is in use."""
+    """Each peer has one. The application's threads call only offer(), note_sent() and end_burst()."""
 
     def __init__(self) -> None:
         self.pid, self.is_closed = Process.current, False
-        self.open: Batch | None = None
+        self.batches: deque[Batch] = deque()  # that are not transmitted yet
         self.failures: dict[object, Error] = {}  # that the application has not seen
-        self._lock, self._wake = threading.RLock(), threading.Event()
-        self._has_thread = False
+        self._offered: deque[BatchedPublication] = deque()
+        self._room = BATCH_BYTES  # for offers, until all of them are transmitted
+        self._linger: list[bool] = []  # not empty: a flush will begin
+        self._is_behind = self._is_catching_up = False
         self._sent_at = self._warn_at = 0.0
 
     def _await_transport(self, deadline: float) -> Steps[None]:
         """Runs after a batch could not be transmitted."""
         return at_once(None)
-
-    def _collect_receipts(self) -> bool:
-        """Whether some are still missing."""
-        return False
 
     def leave(self) -> Steps[None]:
         """The last step at exit."""
@@ -123,33 +136,70 @@ class Sender:
     def offer(self, outlet: Outlet, payload: bytes) -> Publication | None:
         """Does not wait. None: nothing was sent."""
         size = len(payload)
-        if size > outlet.accepted_bytes or self.pid != Process.current:
+        if size > outlet.accepted_bytes or self._room <= 0 or self.is_closed or self.pid != Process.current:
             return None
-        with self._lock:
-            batch = self.open
-            if batch is None or batch.outlet is not outlet or batch.room <= 0:
-                if self.is_closed or not self._try_flush():
-                    return None
-                if not self._sent_at:
-                    self.flush_at_exit()
-                if time.monotonic() - self._sent_at > BURST_SECONDS:
-                    sent, self._sent_at = outlet.send_alone(payload), time.monotonic()
-                    return sent
-                batch = self.open = outlet.new_batch()
-                self.keep_sending()
-            batch.room -= size + EVENT_OVERHEAD
-            batch.payloads.append(payload)
-            return BatchedPublication(batch, len(batch.payloads) - 1)
+        if not self._sent_at:
+            return None
+        if not self._offered and time.monotonic() - self._sent_at > BURST_SECONDS:
+            if self._is_behind or not outlet.any_thread_sends:
+                return None
+            return self.note_sent(outlet.send_alone(payload))
+        self._room -= size + EVENT_OVERHEAD
+        self._offered.append(sent := BatchedPublication(outlet, payload))
+        if self.is_closed:  # by a signal handler or another thread, whose flush may have missed the event
+            with contextlib.suppress(ValueError):
+                self._offered.remove(sent)
+                return None
+        if not self._linger:
+            start(self._flush_soon(linger := [True]))
+            self._linger = linger
+        return sent
 
-    def _try_flush(self) -> bool:
-        with self._lock:
-            if self.open and self.open.transmit():
-                self.open, self._sent_at = None, time.monotonic()
-            return self.open is None
+    def note_sent(self, sent: Publication | None) -> Publication | None:
+        """A burst may follow. The caller takes the time, because its wake-up must not count as a pause."""
+        self._sent_at = time.monotonic()
+        return sent
+
+    def end_burst(self) -> None:
+        """Declines offers until note_sent(). They could overtake an event whose caller was interrupted."""
+        self._sent_at = 0.0
+
+    def _flush_soon(self, linger: list[bool]) -> Steps[None]:
+        yield None, deadline_in(LINGER_SECONDS)
+        linger.clear()
+        if self._is_catching_up:
+            return
+        self._is_catching_up = True
+        while (self._offered or self.batches) and not self.is_closed:
+            with contextlib.suppress(Error):
+                yield from self.flush(deadline_in(1))
+            yield None, deadline_in(LINGER_SECONDS)
+        self._is_catching_up = False
+
+    def gather(self) -> None:
+        """Moves the offered events into batches."""
+        batch = None
+        with contextlib.suppress(IndexError):  # offer() has taken one back
+            for _ in range(len(self._offered)):
+                self._is_behind = True
+                sent = self._offered.popleft()
+                if batch is None or batch.outlet is not sent.outlet or batch.room <= 0:
+                    self.batches.append(batch := sent.outlet.new_batch())
+                sent.join(batch)
+
+    def _transmit(self) -> bool:
+        while self.batches:
+            if not self.batches[0].transmit():
+                return False
+            self.batches.popleft()
+        self._is_behind, self._room = False, BATCH_BYTES
+        return True
 
     def flush(self, deadline: float) -> Steps[None]:
         """Other calls start with this, so that they do not overtake the events."""
-        while self.open and self.pid == Process.current and not self._try_flush():
+        require_own(self.pid)
+        self.gather()
+        while not self._transmit():
             yield from self._await_transport(deadline)
             if seconds_until(deadline) == 0:
                 raise Error("would_block", "there was no room for earlier events in time")
@@ -157,30 +207,6 @@ class Sender:
 
     def flush_at_exit(self) -> None:
         _senders.add(self)
-
-    def keep_sending(self) -> None:
-        with self._lock:
-            if not self._wake.is_set():
-                self._wake.set()
-            if not self._has_thread:
-                with contextlib.suppress(RuntimeError):  # no thread starts at exit, which flushes anyway
-                    threading.Thread(target=self._serve, daemon=True, name="boato sender").start()
-                    self._has_thread = True
-
-    def _serve(self) -> None:
-        pause: float = LINGER_SECONDS
-        while True:
-            if self._wake.wait(pause):
-                time.sleep(LINGER_SECONDS)
-                pause = LINGER_SECONDS
-            self._wake.clear()
-            with contextlib.suppress(Error):
-                run(self.flush(deadline_in(IDLE_SECONDS)))
-            is_busy, pause = self._collect_receipts(), min(2 * pause, IDLE_SECONDS)
-            with self._lock:
-                if self.is_closed or not (is_busy or self.open or self._wake.is_set() or pause < IDLE_SECONDS):
-                    self._has_thread = False
-                    return
 
     def note_failure(self, key: object, error: Error) -> None:
         if len(self.failures) < FAILURES_MAX:
@@ -190,7 +216,7 @@ class Sender:
         _failed.add(self)
         if seconds_until(self._warn_at) == 0:
             self._warn_at = deadline_in(1)
-            log.warning("an event of send() has no receipt (%s): %s", error.code, error)
+            report(logging.WARNING, f"an event of send() has no receipt ({error.code}): {error}")
 
     def _await_receipts(self, deadline: float) -> Steps[None]:
         return at_once(None)
@@ -216,6 +242,7 @@ def _flush_at_exit() -> None:
             run(steps)
         except Error as error:
             errors.append(error)
+    finish_background(EXIT_SECONDS)
     if errors:
         # An exit handler has no other way to change the exit code.
         log.error("events of send() may be lost: %s", errors[0])

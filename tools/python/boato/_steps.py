@@ -1,21 +1,19 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Operations as generators, and the two ways to run them: in a thread, and in asyncio.
+"""Operations as generators, and what they wait for. _owner.py runs them, and only its thread uses calls and channels.
 
-An operation yields what it waits for. It never waits itself, so one implementation serves both. If its caller is
-interrupted or cancelled, the generator is closed at that point.
+An operation yields what it waits for, and never waits itself. If its caller is interrupted or cancelled, the generator
+is closed at that point. A function that only returns a generator runs in the caller's thread.
 """
 from __future__ import annotations
 
-import asyncio
 import contextlib
 import math
 import os
 import select
-import threading
 import time
 import weakref
 from abc import ABC, abstractmethod
-from typing import Any, Callable, Generator, Iterator, Optional, TypeVar, Union
+from typing import Any, Callable, ClassVar, Generator, Iterator, Optional, TypeVar, Union
 
 from ._errors import Error, Timeout
 
@@ -23,8 +21,6 @@ T = TypeVar("T")
 # A call with a deadline, a pause until a deadline, or a function that blocks.
 Step = Union[tuple[Optional["Call"], float], Callable[[], Any]]
 Steps = Generator[Step, Any, T]
-
-POLL_SECONDS_MAX = 0.2  # another thread may have finished the call
 
 
 class Process:
@@ -58,6 +54,14 @@ def seconds_until(deadline: float) -> float:
     return max(deadline - time.monotonic(), 0)
 
 
+class Taken(ABC):
+    """A result that must go back if its caller has stopped waiting."""
+
+    @abstractmethod
+    def give_back(self, counts_as_try: bool) -> None:
+        """Does not wait."""
+
+
 class Call:
     """Something whose outcome arrives on a channel."""
 
@@ -67,17 +71,18 @@ class Call:
         self.value: Any = None
         self.error: Error | None = None
         self.on_done: list[Callable[[], None]] = []
-        with channel.lock:
-            channel.calls[self.key] = self
+        channel.calls[self.key] = self
+        Channel.changed.add(channel)
 
     def finish(self, value: Any = None, error: Error | None = None) -> None:
-        with self.channel.lock:
-            if self.done:
-                return
-            del self.channel.calls[self.key]
-            self.done, self.value, self.error = True, value, error
-            while self.on_done:
-                self.on_done.pop(0)()
+        if self.done:
+            return
+        del self.channel.calls[self.key]
+        self.channel.endless.discard(self)
+        Channel.changed.add(self.channel)
+        self.done, self.value, self.error = True, value, error
+        while self.on_done:
+            self.on_done.pop(0)()
 
     def outcome(self, deadline: float = math.inf, what: str = "") -> Steps[Any]:
         if not self.done:
@@ -91,20 +96,23 @@ class Call:
 
 
 class Channel(ABC):
-    """A descriptor that becomes readable when a call can finish. Any thread may wait on it."""
+    """A descriptor that becomes readable when a call can finish. It is read while a call is unfinished."""
+
+    changed: ClassVar[set[Channel]] = set()  # those whose events() may have changed
 
     def __init__(self) -> None:
         self.pid = Process.current
-        self.lock = threading.Condition()
         self.calls: dict[object, Call] = {}
-        self.endless: set[Call] = set()  # no event loop reads for the sake of these calls
+        self.endless: set[Call] = set()  # the descriptor is not read for the sake of these calls
         self._watchers: set[Call] = set()
-        self._is_polled = False
-        self._loops: set[asyncio.AbstractEventLoop] = set()
 
     @abstractmethod
     def fileno(self) -> int:
         pass
+
+    def events(self) -> int:
+        """The events of epoll that pump() should follow."""
+        return select.EPOLLIN if len(self.calls) > len(self.endless) else 0
 
     def _receive(self) -> bool:
         """Reads what has arrived, without waiting, and finishes its calls. False: nothing had arrived."""
@@ -112,143 +120,26 @@ class Channel(ABC):
 
     def pump(self) -> None:
         require_own(self.pid)
-        with self.lock:
-            if self._receive():
-                self.wake_watchers()
+        if self._receive():
+            self.wake_watchers()
 
-    def refresh(self) -> None:
-        """Like pump(), but leaves the input to a thread that is polling, which would otherwise sleep on."""
-        require_own(self.pid)
-        with self.lock:
-            if not self._is_polled:
-                self.pump()
+    def fail(self, error: Error) -> None:
+        for call in list(self.calls.values()):
+            call.finish(error=error)
 
     def wake_watchers(self) -> None:
-        with self.lock:
-            while self._watchers:
-                self._watchers.pop().finish()
-            self.lock.notify_all()
+        while self._watchers:
+            self._watchers.pop().finish()
 
     @contextlib.contextmanager
     def watching(self) -> Iterator[Call]:
         """A call that finishes when anything has arrived."""
-        call = Call(self)
-        with self.lock:
-            self._watchers.add(call)
+        self._watchers.add(call := Call(self))
         try:
             yield call
         finally:
-            with self.lock:
-                self._watchers.discard(call)
-                call.finish()
-
-    def block(self, call: Call, deadline: float) -> None:
-        """One of the waiting threads polls the descriptor for all of them."""
-        while True:
-            pause = min(seconds_until(deadline), POLL_SECONDS_MAX)
-            with self.lock:
-                if call.done:
-                    return
-                polls = not self._is_polled
-                self._is_polled = True
-                if not polls:
-                    self.lock.wait(pause)
-            if polls:
-                self._poll(pause)
-            if pause == 0:
-                return
-
-    def _poll(self, seconds: float) -> None:
-        try:
-            poller = select.poll()
-            poller.register(self.fileno(), select.POLLIN)
-            if poller.poll(seconds * 1000):
-                self.pump()
-        finally:
-            with self.lock:
-                self._is_polled = False
-                self.lock.notify_all()
-
-    def attach(self, loop: asyncio.AbstractEventLoop) -> None:
-        """The loop reads the descriptor while any call is unfinished, even one whose task was cancelled."""
-        if loop not in self._loops:
-            self._loops.add(loop)
-            loop.add_reader(self.fileno(), self._on_readable, loop)
-
-    def detach_if_idle(self, loop: asyncio.AbstractEventLoop) -> None:
-        with self.lock:
-            if loop in self._loops and all(call in self.endless for call in self.calls.values()):
-                self._loops.remove(loop)
-                loop.remove_reader(self.fileno())
-
-    def _on_readable(self, loop: asyncio.AbstractEventLoop) -> None:
-        self.pump()
-        self.detach_if_idle(loop)
-
-
-def run(steps: Steps[T]) -> T:
-    """Runs an operation in this thread. Ctrl-C interrupts it at once."""
-    answer = None
-    try:
-        while True:
-            step, answer = steps.send(answer), None
-            if callable(step):
-                answer = step()
-            elif step[0]:
-                step[0].channel.block(step[0], step[1])
-            else:
-                time.sleep(seconds_until(step[1]))
-    except StopIteration as end:
-        result: T = end.value
-        return result
-    finally:
-        steps.close()
-
-
-async def _until_done(call: Call, deadline: float) -> None:
-    loop, thread = asyncio.get_running_loop(), threading.get_ident()
-    woken: asyncio.Future[None] = loop.create_future()
-    channel = call.channel
-
-    def wake() -> None:
-        if loop.is_closed():
-            return
-        if threading.get_ident() != thread:
-            loop.call_soon_threadsafe(wake)
-            return
-        if not woken.done():
-            woken.set_result(None)
-        channel.detach_if_idle(loop)
-
-    with channel.lock:
-        if call.done:
-            return
-        call.on_done.append(wake)
-        channel.attach(loop)
-    timer = loop.call_later(seconds_until(deadline), wake) if deadline < math.inf else None
-    try:
-        await woken
-    finally:
-        if timer:
-            timer.cancel()
-
-
-async def run_async(steps: Steps[T]) -> T:
-    answer = None
-    try:
-        while True:
-            step, answer = steps.send(answer), None
-            if callable(step):
-                answer = await asyncio.to_thread(step)
-            elif step[0]:
-                await _until_done(step[0], step[1])
-            else:
-                await asyncio.sleep(seconds_until(step[1]))
-    except StopIteration as end:
-        result: T = end.value
-        return result
-    finally:
-        steps.close()
+            self._watchers.discard(call)
+            call.finish()
 
 
 def at_once(value: T) -> Steps[T]:

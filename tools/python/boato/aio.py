@@ -5,8 +5,8 @@
         async for event in await peer.subscribe("news"):
             print(event.text)
 
-Calls wait in the event loop. A cancelled get() takes nothing. A cancelled publish, put or ack may still take effect.
-An embedded peer uses the default executor for four calls: start, close, commit and seek.
+A cancelled get() takes nothing. A cancelled publish, put or ack may still take effect. Only Peer.start uses the default
+executor.
 """
 from __future__ import annotations
 
@@ -18,9 +18,10 @@ from typing import Any, Callable, Concatenate, Coroutine, Generic, ParamSpec, Ty
 from . import _operations as ops
 from . import _admin, _peer, _remote
 from ._errors import Error, MissedEvents, log
-from ._facade import Facade, PeerFacade, described_by, is_open, retry_pauses, send_at_once
-from ._messages import Event
-from ._steps import Steps, run_async
+from ._facade import Facade, PeerFacade, described_by, is_open, plain_payload, retry_pauses
+from ._messages import Event, Item
+from ._owner import run, run_async, same
+from ._steps import Steps, deadline_in
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -36,28 +37,37 @@ _yields = itertools.cycle([True] + [False] * 63)
 def _wrapping(operation: Callable[Concatenate[Inner, P], Steps[T]],
               wrap: Callable[[T], R]) -> Callable[Concatenate[Facade[Inner], P], Coroutine[Any, Any, R]]:
     async def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> R:
-        await asyncio.sleep(0)  # a caller that never has to wait must not starve the other tasks
-        return wrap(await run_async(getattr(self._inner, operation.__name__)(*arguments, **options)))
+        return await run_async(getattr(self._inner, operation.__name__)(*arguments, **options), wrap)
     return described_by(operation, method)
 
 
 def _coroutine(
     operation: Callable[Concatenate[Inner, P], Steps[T]]
 ) -> Callable[Concatenate[Facade[Inner], P], Coroutine[Any, Any, T]]:
-    def same(value: T) -> T:
-        return value
-    return _wrapping(operation, same)
+    wrap: Callable[[T], T] = same
+    return _wrapping(operation, wrap)
 
 
 def _sending(operation: Callable[Concatenate[Inner, P], Steps[ops.Publication]]
              ) -> Callable[Concatenate[Facade[Inner], P], Coroutine[Any, Any, Publication]]:
     async def method(self: Facade[Inner], /, *arguments: P.args, **options: P.kwargs) -> Publication:
+        topic: Any = self._inner
+        if (payload := plain_payload(arguments, options)) is None:
+            return await run_async(operation(topic, *arguments, **options), Publication)
         if next(_yields):
             await asyncio.sleep(0)
-        if len(arguments) == 1 and not options and (sent := send_at_once(self._inner, arguments[0])):
-            return Publication(sent)
-        return Publication(await run_async(operation(self._inner, *arguments, **options)))
+        sender = topic.sender
+        return Publication(sender.offer(topic, payload) or sender.note_sent(await run_async(topic.send_plain(payload))))
     return described_by(operation, method)
+
+
+async def _next(source: ops.Source[Any], take: Callable[[], T | None], timeout: float | None) -> T:
+    deadline = deadline_in(timeout)
+    if next(_yields):
+        await asyncio.sleep(0)
+    while (item := take()) is None:
+        await run_async(source.await_item(deadline))
+    return item
 
 
 class _Iterable(Generic[R]):
@@ -79,7 +89,7 @@ class _Stream(_Iterable[R]):
     _inner: Any
 
     def close(self) -> None:
-        self._inner.close()
+        run(self._inner.closing())
 
     def each(self: Self, callback: Callable[[Any], object], *, retry: bool = False) -> Self:
         """Calls `callback` for each one, in a task of its own. It may be a coroutine function."""
@@ -119,22 +129,19 @@ class _Stream(_Iterable[R]):
 
 
 class Subscription(Facade[ops.Subscription], _Stream[Event]):
-    item = _coroutine(ops.Subscription.item)
     commit = _coroutine(ops.Subscription.commit)
     seek = _coroutine(ops.Subscription.seek)
 
     async def get(self, timeout: float | None = None) -> Event:
-        if next(_yields):
-            await asyncio.sleep(0)
-        if event := self._inner.try_get():
-            return event
-        return await run_async(self._inner.get(timeout))
+        return await _next(self._inner, self._inner.take_event, timeout)
+
+    async def item(self, timeout: float | None = None) -> Item:
+        return await _next(self._inner, self._inner.take, timeout)
 
 
 class Responder(Facade[ops.Source[ops.Request]], _Stream[ops.Request]):
     async def get(self, timeout: float | None = None) -> ops.Request:
-        await asyncio.sleep(0)
-        return await run_async(self._inner.item(timeout))
+        return await _next(self._inner, self._inner.take, timeout)
 
 
 class Publication(Facade[ops.Publication]):
@@ -155,15 +162,9 @@ class Lease(Facade[ops.Lease]):
         super().__init__(inner)
         self.event, self.tries = inner.event, inner.tries
 
-    # These three send their request before they first wait, so a cancellation cannot leave finished work unsettled.
-    async def ack(self, timeout: float = 10) -> None:
-        await run_async(self._inner.ack(timeout))
-
-    async def nack(self, delay: float = 0, timeout: float = 10) -> None:
-        await run_async(self._inner.nack(delay, timeout))
-
-    async def extend(self, by: float, timeout: float = 10) -> None:
-        await run_async(self._inner.extend(by, timeout))
+    ack = _coroutine(ops.Lease.ack)
+    nack = _coroutine(ops.Lease.nack)
+    extend = _coroutine(ops.Lease.extend)
 
     async def __aenter__(self) -> Lease:
         return self
@@ -182,6 +183,7 @@ class Group(Facade[ops.Group]):
     publish = _coroutine(ops.Group.publish)
     join = _wrapping(ops.Group.join, Subscription)
     members = _coroutine(ops.Group.members)
+    describe_members = _coroutine(ops.Group.describe_members)
 
 
 class KeyValue(Facade[ops.KeyValue]):
