@@ -1,0 +1,109 @@
+#!/usr/bin/env python3
+# SPDX-License-Identifier: Apache-2.0
+"""Programs that handle signals, fork, and unload the library. $BOATO_SEEDS sets the number of seeded runs."""
+import os
+import subprocess
+import unittest
+
+from harness import FULL, SANITIZED, LabTest, Process, library_variables, main
+
+HERE = os.path.dirname(os.path.abspath(__file__))
+SEEDS = int(os.environ.get("BOATO_SEEDS") or (10 if FULL else 1))
+
+# The helper lives until the test closes its input.
+WITH_A_HELPER = """
+import os, pathlib, sys, boato
+{setup}
+if os.fork() == 0:
+    print("sockets", sum(path.is_socket() for path in pathlib.Path("/proc/self/fd").iterdir()), flush=True)
+sys.stdin.read()
+os._exit(0)
+"""
+UNLOADER = """
+import _ctypes, ctypes, os
+library, peer = ctypes.CDLL(os.environ["BOATO_LIBRARY"]), ctypes.c_void_p()
+assert library.boato_peer_launch(None, ctypes.byref(peer)) == 0
+library.boato_peer_free(peer)
+_ctypes.dlclose(library._handle)
+print("libboato_c" in open("/proc/self/maps").read())
+"""
+LEAVER = """
+import boato
+peer = boato.connect()
+jobs, events = peer.queue("jobs", prefetch=3), peer.subscribe("log", durable="d", start="beginning")
+jobs.get().ack()
+print(events.get().text, events.get().text)
+"""
+
+
+class Guest(LabTest):
+    def setUp(self) -> None:
+        super().setUp()
+        self.node = self.lab.node("a", disk=True)
+
+    def python(self, *words: str) -> Process:
+        program = Process(self.lab, "python", ["/usr/bin/python3", *words], env=library_variables(),
+                          stdin=subprocess.PIPE)
+        self.addCleanup(program.close_input)
+        return program
+
+    def output(self, code: str) -> str:
+        return self.lab.run("-c", code, program="/usr/bin/python3", env=library_variables()).ok().text
+
+    def disturb(self, join: str, style: str) -> None:
+        for seed in range(SEEDS):
+            program = self.python(f"{HERE}/signalled.py", join, style, str(seed))
+            program.need(lambda: "sending" in program.lines(), f"the end of seed {seed}")
+            self.assertEqual(program.stop(), 0, program.err())
+            accepted = int(program.lines()[-1])
+            stored = self.node.history(f"{style}/{seed}/{'connect' if join == 'connect' else 'peer'}/last")
+            stored.remove("bye")
+            self.assertIn(len(stored), (accepted, accepted + 1))
+            self.assertEqual(stored, [str(number) for number in range(len(stored))])
+
+    def test_signals_and_forks_cost_a_peer_no_event(self) -> None:
+        self.disturb(self.node.address, "sync")
+
+    def test_signals_and_forks_cost_a_client_no_event(self) -> None:
+        self.disturb("connect", "sync")
+
+    def test_signals_and_forks_cost_a_peer_in_asyncio_no_event(self) -> None:
+        self.disturb(self.node.address, "asyncio")
+
+    def test_signals_and_forks_cost_a_client_in_asyncio_no_event(self) -> None:
+        self.disturb("connect", "asyncio")
+
+    def kill_beside_a_helper(self, setup: str) -> None:
+        program = self.python("-c", WITH_A_HELPER.format(setup=setup))
+        self.assertEqual(program.need(program.lines, "the helper"), ["sockets 0"])
+        program.kill()
+
+    @unittest.skipIf(SANITIZED, "another thread may hold a lock of the sanitizer at the fork")
+    def test_a_helper_keeps_no_lease_of_a_dead_worker(self) -> None:
+        self.node.run("queue", "create", "jobs", "--lease", "1h").ok()
+        self.node.run("queue", "put", "jobs", "resize").ok()
+        self.kill_beside_a_helper("lease = boato.connect().queue('jobs').get()")
+        self.assertEqual(self.node.run("queue", "get", "jobs", "--ack", "-W", "60s").ok().text, "resize\n")
+
+    @unittest.skipIf(SANITIZED, "another thread may hold a lock of the sanitizer at the fork")
+    def test_a_helper_keeps_no_folder_port_or_link_of_a_dead_peer(self) -> None:
+        opening = f"boato.Peer({self.node.address!r}, listen={self.lab.address()!r}, data_dir='program', timeout=60)"
+        self.kill_beside_a_helper(f"peer = {opening}")
+        self.output(f"import boato; {opening}.close()")
+
+    def test_dlclose_leaves_the_code_of_detached_threads_in_place(self) -> None:
+        self.assertEqual(self.output(UNLOADER), "True\n")
+
+    def test_a_program_that_just_ends_commits_and_returns_its_prefetched_messages(self) -> None:
+        self.node.run("queue", "create", "jobs").ok()
+        self.node.run("queue", "put", "jobs", "--lines", stdin=b"a\nb\n").ok()
+        self.node.run("topic", "create", "log", "--durability", "disk").ok()
+        self.node.run("pub", "log", "--lines", stdin=b"a\nb\nc\n").ok()
+        self.assertEqual(self.output(LEAVER), "a b\n")
+        self.assertEqual(self.output("import boato; peer = boato.connect(); "
+                                     "print(peer.queue('jobs').get(60).tries, "
+                                     "peer.subscribe('log', durable='d').get(60).text)"), "1 b\n")
+
+
+if __name__ == "__main__":
+    main()
