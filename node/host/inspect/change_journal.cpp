@@ -2,6 +2,7 @@
 #include "node/host/inspect/change_journal.hpp"
 
 #include "node/host/storage/timeline_file.hpp"
+#include "node/loop/loop.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -28,9 +29,8 @@ void shorten(std::string& text) {
 // It outlives the journal while the thread pool has its work.
 struct ChangeJournal::Writer {
   std::string path;
-  uv_work_t work{};
-  std::shared_ptr<Writer> running{};  // itself, until the loop has seen the end of the work
-  std::mutex mutex{};                 // guards the rest
+  bool running = false;  // loop thread
+  std::mutex mutex{};    // guards the rest
   std::string lines{};
   bool replaces = false;
   int error = 0;
@@ -102,11 +102,10 @@ void ChangeJournal::tick(Time now) {
   if (unwritten_ == 0) return;
   prepare_write();
   write_at_ = now + std::chrono::seconds{1};
-  writer_->running = writer_;
-  writer_->work.data = writer_.get();
-  uv_queue_work(
-      &loop_, &writer_->work, [](uv_work_t* work) { static_cast<Writer*>(work->data)->write(); },
-      [](uv_work_t* work, int) { std::exchange(static_cast<Writer*>(work->data)->running, nullptr); });
+  writer_->running = true;
+  // A libuv loop of the host points to its Loop.
+  static_cast<Loop*>(loop_.data)
+      ->run_job([writer = writer_] { writer->write(); }, [writer = writer_] { writer->running = false; });
 }
 
 report::Changes ChangeJournal::answer(std::uint64_t now_us, const PeerId& self,

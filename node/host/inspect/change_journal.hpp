@@ -26,7 +26,7 @@ class ChangeJournal {
   ChangeJournal& operator=(const ChangeJournal&) = delete;
 
   void add(report::Change change);
-  // Starts a write on libuv's thread pool if one is due. The loop must run until it has ended.
+  // Starts a write on the loop's pool if one is due. The loop must run until it has ended.
   void tick(Time now);
   [[nodiscard]] report::Changes answer(std::uint64_t now_us, const PeerId& self,
                                        const report::ChangeQuestion& question) const;
