@@ -29,9 +29,10 @@ const std::string* ConsumerGroup::GroupMember::metadata(std::string_view protoco
 
 void ConsumerGroup::join(const JoinGroupRequest& request, const Joiner& joiner, Time now, OnJoined done) {
   const Sender& sender = request.sender;
-  const bool known = !sender.member.empty();
   if (request.session_ms < session_ms_min || request.session_ms > session_ms_max)
     return done({Code::invalid_session_timeout});
+  const bool is_promised = sender.instance.empty() && promised_.contains(sender.member);
+  const bool known = !sender.member.empty() && !is_promised;
   if (const Code code = known ? identify(sender) : Code::none; code != Code::none) return done({code});
   if (!is_compatible(request)) return done({Code::inconsistent_group_protocol});
   if (const auto former = find_instance(sender.instance); !known && former != members_.end()) {
@@ -40,13 +41,33 @@ void ConsumerGroup::join(const JoinGroupRequest& request, const Joiner& joiner, 
     remove(former, Code::fenced_instance_id);
   }
   if (!known && members_.size() >= group_members_max) return done({Code::group_max_size_reached});
+  if (sender.member.empty() && request.asks_for_id) {
+    promise(joiner.id, now + std::chrono::milliseconds{request.session_ms});
+    return done({.code = Code::member_id_required, .member = joiner.id});
+  }
 
-  GroupMember& member = members_[known ? std::string{sender.member} : joiner.id];
+  const std::string id = sender.member.empty() ? joiner.id : std::string{sender.member};
+  promised_.erase(id);
+  GroupMember& member = members_[id];
   if (member.on_joined) member.on_joined({Code::rebalance_in_progress});
   member.on_joined = std::move(done);
+  if (!known || member.has_hung_up) member.has_hung_up = joiner.has_hung_up;
   update(member, request, joiner);
   protocol_type_ = request.protocol_type;
   rebalance(now);
+}
+
+// A client whose ID is forgotten gets UNKNOWN_MEMBER_ID, and asks for another one.
+void ConsumerGroup::promise(const std::string& id, Time until) {
+  if (promised_.size() >= group_members_max)
+    promised_.erase(std::ranges::min_element(promised_, {}, [](const auto& entry) { return entry.second; }));
+  promised_[id] = until;
+}
+
+void ConsumerGroup::list_members(Joined& joined) const {
+  for (const auto& [id, member] : members_)
+    if (const std::string* metadata = member.metadata(protocol_))
+      joined.members.push_back({id, member.instance, *metadata});
 }
 
 bool ConsumerGroup::wants_the_same(const GroupMember& member, const JoinGroupRequest& request) const {
@@ -57,8 +78,9 @@ bool ConsumerGroup::wants_the_same(const GroupMember& member, const JoinGroupReq
                                       : *before == offered->data;
 }
 
-// A restarted static member takes over its predecessor's assignment. The answer names the former leader, so
-// that the member computes no new assignment.
+// A restarted static member takes over its predecessor's assignment. A leader must compute no new one, but
+// it needs the members' subscriptions to watch their topics. Before version 9, it cannot be told that. The
+// answer then names the former leader.
 void ConsumerGroup::replace(Members::iterator former, const JoinGroupRequest& request, const Joiner& joiner,
                             Time now, const OnJoined& done) {
   const std::string leader = leader_;
@@ -69,7 +91,13 @@ void ConsumerGroup::replace(Members::iterator former, const JoinGroupRequest& re
   member.mapped().heard = now;
   members_.insert(std::move(member));
   changed_ = true;
-  done({Code::none, generation_, protocol_, leader, joiner.id});
+  Joined joined{Code::none, generation_, protocol_, leader, joiner.id};
+  if (leader_ == joiner.id && request.may_skip_assignment) {
+    joined.leader = leader_;
+    joined.skip_assignment = true;
+    list_members(joined);
+  }
+  done(joined);
 }
 
 void ConsumerGroup::update(GroupMember& member, const JoinGroupRequest& request, const Joiner& joiner) {
@@ -146,9 +174,8 @@ void ConsumerGroup::begin_generation(std::int32_t generation, Time now) {
   changed_ = true;
   for (auto& [id, member] : members_) {
     Joined joined{Code::none, generation_, protocol_, leader_, id};
-    if (id == leader_)
-      for (const auto& [other_id, other] : members_)
-        joined.members.push_back({other_id, other.instance, *other.metadata(protocol_)});
+    if (id == leader_) list_members(joined);
+    member.has_hung_up = nullptr;
     member.heard = now;
     member.assignment.clear();
     std::exchange(member.on_joined, nullptr)(joined);
@@ -209,6 +236,7 @@ Code ConsumerGroup::may_commit(const Sender& sender, Time now) {
 }
 
 Code ConsumerGroup::leave(const Sender& sender, Time now) {
+  if (promised_.erase(std::string{sender.member}) > 0) return Code::none;
   const bool by_instance = sender.member.empty();
   if (const Code code = by_instance ? Code::none : identify(sender); code != Code::none) return code;
   const auto member = by_instance ? find_instance(sender.instance) : members_.find(sender.member);
@@ -226,9 +254,16 @@ ConsumerGroup::Members::iterator ConsumerGroup::remove(Members::iterator member,
 }
 
 void ConsumerGroup::expire(Time now) {
+  std::erase_if(promised_, [&](const auto& entry) { return now > entry.second; });
   const std::size_t before = members_.size();
   for (auto at = members_.begin(); at != members_.end();) {
     const GroupMember& member = at->second;
+    // It would get partitions, and nobody would read them until its session ends.
+    if (member.has_hung_up && member.has_hung_up()) {
+      if (member.instance.empty()) promise(at->first, now + member.session);
+      at = remove(at, Code::unknown_member_id);
+      continue;
+    }
     const bool awaited = state_ == State::joining || (state_ == State::syncing && at->first == leader_);
     const bool late =
         now > member.heard + member.session || (awaited && now > phase_began_ + member.rebalance);
@@ -292,6 +327,7 @@ GroupDescription ConsumerGroup::describe(std::string_view name) const {
 
 std::size_t ConsumerGroup::memory() const {
   std::size_t size = sizeof *this + protocol_type_.size();
+  for (const auto& entry : promised_) size += sizeof entry + entry.first.size();
   for (const auto& [id, member] : members_) {
     size += sizeof member + id.size() + member.instance.size() + member.assignment.size();
     for (const auto& [name, data] : member.protocols) size += name.size() + data.size();

@@ -14,6 +14,7 @@ namespace boato::gateway::kafka {
 // Who joins. A new member gets the ID.
 struct Joiner {
   std::string id, client, host;
+  std::function<bool()> has_hung_up;
 };
 
 // Its callbacks must not call the group.
@@ -35,7 +36,7 @@ class ConsumerGroup {
   [[nodiscard]] Code heartbeat(const Sender& sender, Time now);
   [[nodiscard]] Code leave(const Sender& sender, Time now);
   [[nodiscard]] Code may_commit(const Sender& sender, Time now);
-  // Removes the members whose session or rebalance timeout has passed.
+  // Removes the members whose session or rebalance timeout has passed, and new ones that have hung up.
   void expire(Time now);
   // Removes all members, and answers those that wait.
   void dissolve(Code code);
@@ -51,6 +52,7 @@ class ConsumerGroup {
   [[nodiscard]] std::int32_t generation() const { return generation_; }
   [[nodiscard]] const std::string& protocol_type() const { return protocol_type_; }
   [[nodiscard]] bool unused() const { return members_.empty() && state_ != State::storing; }
+  [[nodiscard]] bool expects_members() const { return !promised_.empty(); }
   [[nodiscard]] std::size_t memory() const;
 
  private:
@@ -62,6 +64,7 @@ class ConsumerGroup {
     Time heard;
     OnJoined on_joined;
     OnSynced on_synced;
+    std::function<bool()> has_hung_up;  // null from its first generation on
 
     [[nodiscard]] const std::string* metadata(std::string_view protocol) const;
   };
@@ -74,6 +77,8 @@ class ConsumerGroup {
   [[nodiscard]] bool wants_the_same(const GroupMember& member, const JoinGroupRequest& request) const;
   void replace(Members::iterator former, const JoinGroupRequest& request, const Joiner& joiner, Time now,
                const OnJoined& done);
+  void promise(const std::string& id, Time until);
+  void list_members(Joined& joined) const;
   static void update(GroupMember& member, const JoinGroupRequest& request, const Joiner& joiner);
   [[nodiscard]] std::string choose_protocol() const;
   Members::iterator remove(Members::iterator member, Code code);
@@ -84,6 +89,7 @@ class ConsumerGroup {
   bool changed_ = false;
   std::string protocol_type_, protocol_, leader_;
   Members members_;
+  std::map<std::string, Time, std::less<>> promised_;  // IDs with which a client may join until then
   Time phase_began_;
 };
 

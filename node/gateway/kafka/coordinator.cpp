@@ -98,8 +98,8 @@ void Coordinator::tick() {
   const Brokers brokers{table_.gateways(), context_.peer.id(), false, {}};
   for (auto held = groups_.begin(); held != groups_.end();) {
     auto& [name, group] = *held;
-    if (!store_.is_writing(name) &&
-        (group.unused() || store_.is_fenced(name) || brokers.coordinator(name).id != brokers.own_id())) {
+    if (!store_.is_writing(name) && ((group.unused() && !group.expects_members()) || store_.is_fenced(name) ||
+                                     brokers.coordinator(name).id != brokers.own_id())) {
       held = unload(held);
       continue;
     }

@@ -23,7 +23,8 @@ Joiner joiner_of(const Call& call) {
   std::random_device random;
   std::string id = client + '-';
   for (int i = 0; i < 3; ++i) id += std::to_string(random());
-  return {id, client, '/' + address.substr(0, address.rfind(':'))};
+  return {id, client, '/' + address.substr(0, address.rfind(':')),
+          [connection = call.client] { return connection->closed() || connection->hung_up(); }};
 }
 
 Code check_offset(const User& user, const OffsetCommitRequest::Part& part) {

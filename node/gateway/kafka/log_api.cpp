@@ -107,7 +107,7 @@ void LogApi::init_producer_id(const CallPtr& call, const InitProducerIdRequest& 
 }
 
 void LogApi::fetch(const CallPtr& call, const FetchRequest& request) {
-  if (request.session != 0)
+  if (request.incremental)
     return call->answer(fetch_response(call->header, Code::fetch_session_id_not_found, request, {}));
   const auto fetch =
       std::make_shared<Fetch>(call, request, fetch_bytes_max_, [this, key = call.get()](std::size_t records) {

@@ -194,8 +194,8 @@ RequestBody read_fetch(Reader& in, int version) {
   if (version >= 3) request.bytes_max = in.int32();
   if (version >= 4) in.int8();  // isolation level
   if (version >= 7) {
-    request.session = in.int32();
-    in.int32();  // session epoch
+    const std::int32_t session = in.int32(), epoch = in.int32();
+    request.incremental = session != 0 && epoch > 0;  // the epochs 0 and -1 end the session
   }
   read_parts(
       in, request.parts,
@@ -242,6 +242,8 @@ RequestBody read_join_group(Reader& in, int version) {
   if (version >= 5) request.sender.instance = in.string();
   request.protocol_type = in.string();
   read_blobs(in, request.protocols);
+  request.asks_for_id = version >= 4 && request.sender.instance.empty();
+  request.may_skip_assignment = version >= 9;
   if (version >= 8) in.string();  // reason
   return request;
 }

@@ -123,7 +123,8 @@ struct FetchRequest {
     std::int64_t offset = 0;
     std::int32_t bytes_max = 0;
   };
-  std::int32_t wait_ms = 0, bytes_min = 0, bytes_max = INT32_MAX, session = 0;
+  std::int32_t wait_ms = 0, bytes_min = 0, bytes_max = INT32_MAX;
+  bool incremental = false;
   bool by_id = false;  // the parts have IDs in place of names
   std::vector<Part> parts;
 };
@@ -158,6 +159,8 @@ struct JoinGroupRequest {
   std::int32_t session_ms = 0, rebalance_ms = 0;
   std::string_view protocol_type;
   std::vector<NamedBlob> protocols;
+  bool asks_for_id = false;  // a new dynamic member joins again with the ID that it gets
+  bool may_skip_assignment = false;
 };
 struct SyncGroupRequest {
   Sender sender;

@@ -260,11 +260,11 @@ std::string join_group_response(const RequestHeader& to, const Joined& joined,
   Writer out{to.flexible};
   out.throttle(to.since(2)).code(joined.code).int32(joined.generation);
   if (to.since(7))
-    out.string_or_null(protocol_type).string_or_null(joined.protocol);
+    out.string_or_null(joined.code == Code::none ? protocol_type : "").string_or_null(joined.protocol);
   else
     out.string(joined.protocol);
   out.string(joined.leader);
-  if (to.since(9)) out.flag(false);  // the leader does not skip the assignment
+  if (to.since(9)) out.flag(joined.skip_assignment);
   out.string(joined.member).structs(joined.members, [&](const Joined::Entry& entry) {
     out.string(entry.member);
     if (to.since(5)) out.string_or_null(entry.instance);

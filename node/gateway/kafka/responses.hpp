@@ -91,6 +91,7 @@ struct Joined {
   std::int32_t generation = -1;
   std::string_view protocol{}, leader{}, member{};
   std::vector<Entry> members{};  // only the leader gets them
+  bool skip_assignment = false;
 };
 struct Synced {
   Code code = Code::none;

@@ -61,6 +61,7 @@ enum class Code : std::int16_t {
   group_id_not_found = 69,
   fetch_session_id_not_found = 70,
   unsupported_compression_type = 76,
+  member_id_required = 79,
   group_max_size_reached = 81,
   fenced_instance_id = 82,
   invalid_record = 87,
