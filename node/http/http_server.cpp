@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/http/http_server.hpp"
 
+#include "node/util/system_fault.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -186,16 +187,16 @@ Result<std::unique_ptr<HttpServer>> HttpServer::start(const Config& config, std:
   if (!server->listener_ || !server->stop_ ||
       ::bind(server->listener_.get(), found->get(), found->size) != 0 ||
       ::listen(server->listener_.get(), http_clients_max) != 0) {
-    return Error{Errc::bad_config, "cannot serve HTTP on " + whole + ": " + std::strerror(errno) +
-                                       "; choose another address for " + std::string{key}};
+    Error error = system_fault("cannot serve HTTP on " + whole);
+    error.detail += "; choose another address for " + std::string{key};
+    return error;
   }
   // This class accepts the connections, because the library spins when descriptors run out.
   server->daemon_ = MHD_start_daemon(
       MHD_USE_EPOLL | MHD_USE_NO_LISTEN_SOCKET, 0, nullptr, nullptr, on_http_request, &server->routes_,
       MHD_OPTION_NOTIFY_CONNECTION, on_http_connection, &server->deadlines_,
       MHD_OPTION_CONNECTION_MEMORY_LIMIT, http_client_bytes_max, MHD_OPTION_END);
-  if (server->daemon_ == nullptr)
-    return Error{Errc::bad_config, "cannot serve HTTP on " + whole + ": " + std::strerror(errno)};
+  if (server->daemon_ == nullptr) return system_fault("cannot serve HTTP on " + whole);
   server->address_ = real_address(server->listener_.get());
   server->thread_ = std::thread{[raw = server.get()] { raw->run(); }};
   return server;

@@ -2,6 +2,7 @@
 #include "node/gateway/common/gateway.hpp"
 
 #include "node/util/printable.hpp"
+#include "node/util/system_fault.hpp"
 
 #include <netdb.h>
 #include <netinet/tcp.h>
@@ -9,7 +10,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <future>
 
 namespace boato::gateway {
@@ -66,9 +66,8 @@ Gateway::~Gateway() {
 Result<void> Gateway::listen(const std::string& key) {
   const std::string name = shared_.protocol + '.' + key, text = settings_.text(name);
   if (text.empty()) return {};
-  const auto refuse = [&](const std::string& why) {
-    return Error{Errc::bad_config, name + " = '" + printable(text) + "': " + why};
-  };
+  const std::string setting = name + " = '" + printable(text) + "'";
+  const auto refuse = [&](const std::string& why) { return Error{Errc::bad_config, setting + ": " + why}; };
   const AddressInfo address = resolve_listen_address(text);
   if (!address) return refuse("it must be a port, or an IP address and a port");
   if (uses_tls(key) && !shared_.tls)
@@ -77,7 +76,7 @@ Result<void> Gateway::listen(const std::string& key) {
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (!socket || ::bind(socket.get(), address->ai_addr, address->ai_addrlen) != 0)
-    return refuse(std::strerror(errno));
+    return system_fault(setting);
   const std::string bound = socket_address(socket.get(), false);
   if (!bound.starts_with("127.") && !bound.starts_with("[::1]") && !settings_.flag("gateway.open")) {
     if (!shared_.credentials.needs_login() && !(uses_tls(key) && requires_certificate(settings_)))
@@ -86,7 +85,7 @@ Result<void> Gateway::listen(const std::string& key) {
       return refuse("passwords would travel in clear text: use " + shared_.protocol +
                     (uses_websocket(key) ? ".wss_listen" : ".tls_listen") + ", or set gateway.open = true");
   }
-  if (::listen(socket.get(), SOMAXCONN) != 0) return refuse(std::strerror(errno));
+  if (::listen(socket.get(), SOMAXCONN) != 0) return system_fault(setting);
   context_.addresses[key] = bound;
   listeners_.push_back({key, std::move(socket)});
   return {};

@@ -3,6 +3,7 @@
 
 #include "node/host/base/durable_files.hpp"
 #include "node/host/base/private_descriptors.hpp"
+#include "node/util/system_fault.hpp"
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/incarnation.hpp"
 
@@ -24,8 +25,6 @@
 
 namespace boato {
 namespace {
-
-std::string why(const std::string& what) { return what + ": " + std::strerror(errno); }
 
 // An open file, closed at the end.
 struct File {
@@ -54,15 +53,17 @@ bool is_mounted_secret(int fd) {
 Result<std::string> read_secret(const std::string& path, const char* what,
                                 KeyReaders readers = KeyReaders::owner) {
   const File file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
-  if (file.fd < 0) return Error{Errc::bad_config, why(std::string{what} + " " + path + " cannot be read")};
+  if (file.fd < 0) return system_fault(std::string{what} + " " + path + " cannot be read");
   struct stat info {};
-  if (::fstat(file.fd, &info) != 0) return Error{Errc::bad_config, why(path)};
+  if (::fstat(file.fd, &info) != 0) return system_fault(path);
   if (!S_ISREG(info.st_mode)) return Error{Errc::bad_config, path + " is not a file"};
   const bool shared =
       (readers == KeyReaders::group && (info.st_mode & 077) == S_IRGRP) || is_mounted_secret(file.fd);
   if ((info.st_mode & 077) != 0 && !shared)
-    return Error{Errc::bad_config,
-                 std::string{what} + " " + path + " is accessible to other users: chmod 600 '" + path + "'"};
+    return Error{
+        Errc::bad_config,
+        std::string{what} + " " + path + " is accessible to other users: chmod 600 '" + path + "'" +
+            ((info.st_mode & S_IXUSR) != 0 ? ", or mount a FAT or exFAT volume with umask=077" : "")};
   // Root invites hosts with the network key of the system node.
   const bool is_for_root = readers == KeyReaders::group && ::geteuid() == 0;
   if (info.st_uid != ::geteuid() && !shared && !is_for_root)
@@ -70,7 +71,7 @@ Result<std::string> read_secret(const std::string& path, const char* what,
                                        " belongs to another user: chown it, or use a file of your own"};
   std::array<char, 256> text{};
   const auto size = ::read(file.fd, text.data(), text.size());
-  if (size < 0) return Error{Errc::bad_config, why(path)};
+  if (size < 0) return system_fault(path);
   return std::string{text.data(), static_cast<std::size_t>(size)};
 }
 
@@ -92,7 +93,7 @@ Result<void> create_file(const std::string& path, std::string_view text) {
   if (file.create()) return {};
   if (errno == EEXIST)
     return Error{Errc::bad_config, path + " already exists: remove it first, or choose another name"};
-  return Error{Errc::bad_config, why(path + " cannot be created")};
+  return system_fault(path + " cannot be created");
 }
 
 }  // namespace
@@ -102,27 +103,30 @@ Result<void> replace_file(const std::string& path, std::string_view text) {
   const std::string fresh = path + ".new";
   ::unlink(fresh.c_str());
   const File file{::open(fresh.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
-  if (file.fd < 0) return Error{Errc::bad_config, why(fresh + " cannot be created")};
+  if (file.fd < 0) return system_fault(fresh + " cannot be created");
   errno = ENOSPC;  // the cause of a short write
   if (::write(file.fd, text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
       ::fsync(file.fd) != 0)
-    return Error{Errc::bad_config, why(fresh + " cannot be written")};
+    return system_fault(fresh + " cannot be written");
   if (::rename(fresh.c_str(), path.c_str()) != 0 || !sync_parent(path))
-    return Error{Errc::bad_config, why(path + " cannot be replaced")};
+    return system_fault(path + " cannot be replaced");
   return {};
 }
 
 Result<DataFolder> DataFolder::open(const std::string& path) {
-  if (!make_folder(path))
-    return Error{Errc::bad_config, why("the data folder " + path + " cannot be created")};
+  if (!make_folder(path)) return system_fault("the data folder " + path + " cannot be created");
   DataFolder result;
   result.path_ = path;
   const std::string lock = path + "/lock";
   result.lock_ = open_private([&] { return ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600); });
-  if (result.lock_ < 0) return Error{Errc::bad_config, why(lock + " cannot be opened")};
+  if (result.lock_ < 0 && errno == ENOENT)
+    return caused_by(ENODEV,
+                     {Errc::bad_config, "the data folder " + path + " is a link to a missing folder"});
+  if (result.lock_ < 0) return system_fault(lock + " cannot be opened");
   if (::flock(result.lock_, LOCK_EX | LOCK_NB) != 0)
-    return Error{Errc::bad_config, "the data folder " + path +
-                                       " is in use by another peer: stop that peer, or use another folder"};
+    return caused_by(EWOULDBLOCK, {Errc::bad_config,
+                                   "the data folder " + path +
+                                       " is in use by another peer: stop that peer, or use another folder"});
   return result;
 }
 
@@ -220,7 +224,7 @@ Result<bool> raise_incarnation(const std::string& folder, Incarnation least) {
 Result<void> DataFolder::replace_identity(const Key32& seed) const {
   for (const char* name : {"/identity.pub", "/access", "/nodes"})
     if (const std::string path = path_ + name; ::unlink(path.c_str()) != 0 && errno != ENOENT)
-      return Error{Errc::bad_config, "cannot remove " + path + ": " + std::strerror(errno)};
+      return system_fault("cannot remove " + path);
   return replace_file(path_ + "/identity", {reinterpret_cast<const char*>(seed.data()), seed.size()});
 }
 

@@ -4,6 +4,7 @@
 #include "node/host/base/addresses.hpp"
 #include "node/host/base/clock.hpp"
 #include "node/host/base/private_descriptors.hpp"
+#include "node/util/system_fault.hpp"
 #include "overlay/base/text.hpp"
 
 #include <netinet/in.h>
@@ -23,8 +24,9 @@ Result<Address> Acceptor::listen(const Address& address, bool v6_only) {
     if (errno == EADDRINUSE) detail += "; choose another port, or port 0 to pick a free port";
     if (errno == EADDRNOTAVAIL) detail += "; it is not an address of this machine";
     if (errno == EACCES) detail += "; ports below 1024 need privileges, so choose a higher port";
+    Error error = caused_by(errno, {Errc::unreachable, std::move(detail)});
     close_private(fd);
-    return Error{Errc::unreachable, std::move(detail)};
+    return error;
   };
   SocketAddress target = to_socket(address);
   const int fd = open_private(

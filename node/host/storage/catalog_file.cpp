@@ -4,6 +4,7 @@
 #include "node/host/base/addresses.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/util/file_handle.hpp"
+#include "node/util/system_fault.hpp"
 #include "overlay/base/text.hpp"
 
 #include <sodium.h>
@@ -11,7 +12,6 @@
 #include <fcntl.h>
 
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <optional>
 #include <string_view>
@@ -74,7 +74,7 @@ Result<Catalog> read_catalog(const std::string& path) {
   Catalog catalog;
   std::ifstream file{path};
   if (!file && errno == ENOENT) return catalog;
-  if (!file) return Error{Errc::bad_config, path + " cannot be read: " + std::strerror(errno)};
+  if (!file) return system_fault(path + " cannot be read");
   std::string line;
   std::getline(file, line);
   const bool known = line == catalog_format || line == catalog_format_1;

@@ -3,9 +3,9 @@
 
 #include "node/host/config/identity_file.hpp"
 #include "node/host/storage/catalog_file.hpp"
+#include "node/util/system_fault.hpp"
 
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <string_view>
 
@@ -29,7 +29,7 @@ Result<SavedFleet> read_nodes_file(const std::string& path) {
   SavedFleet fleet;
   std::ifstream file{path};
   if (!file && errno == ENOENT) return fleet;
-  if (!file) return Error{Errc::bad_config, path + " cannot be read: " + std::strerror(errno)};
+  if (!file) return system_fault(path + " cannot be read");
   std::string line;
   std::getline(file, line);
   const bool is_known = line == nodes_format;

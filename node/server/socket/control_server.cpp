@@ -5,6 +5,7 @@
 #include "node/server/socket/control_path.hpp"
 #include "node/util/json.hpp"
 #include "node/util/printable.hpp"
+#include "node/util/system_fault.hpp"
 #include "node/util/units.hpp"
 
 #include <grp.h>
@@ -86,7 +87,7 @@ Result<std::unique_ptr<ControlServer>> ControlServer::start(const Config& config
   server->spare_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
   if (!server->listener_ ||
       ::bind(server->listener_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) {
-    return Error{Errc::bad_config, "cannot create the control socket " + *path + ": " + std::strerror(errno)};
+    return system_fault("cannot create the control socket " + *path);
   }
   server->path_ = *path;
   ::lstat(path->c_str(), &server->socket_file_);
