@@ -84,6 +84,29 @@ void check_expiry(const Overlay& overlay, Problem problem, WallTime expires, std
   out.push_back(std::move(problem));
 }
 
+// A list may be renewed daily, so only the last fifth of its time gets a warning.
+void check_revocations(const Overlay& overlay, const report::Gateway& gateway, const Subject& node,
+                       std::vector<Problem>& out) {
+  if (gateway.revocations_until_us == 0) return;
+  const auto time_of = [](std::uint64_t us) {
+    return WallTime{Duration{static_cast<Duration::rep>(std::min<std::uint64_t>(us, INT64_MAX))}};
+  };
+  const WallTime from = time_of(gateway.revocations_from_us), until = time_of(gateway.revocations_until_us);
+  Problem problem{.kind = "revocation_list_expiring",
+                  .title = "Revocation list expiring",
+                  .subjects = {node},
+                  .remedy =
+                      "Replace gateway.tls_crl_file, and send HUP to the node. Without a valid list, "
+                      "clients with certificates are refused."};
+  if (overlay.at < from) {
+    problem.critical = true;
+    problem.cause = "It is valid only from " + to_text(from) + " on.";
+    out.push_back(std::move(problem));
+  } else if (until - overlay.at <= (until - from) / 5) {
+    check_expiry(overlay, std::move(problem), until, out);
+  }
+}
+
 void check_report(const Overlay& overlay, const report::Node& report, const Subject& node,
                   std::vector<Problem>& out) {
   if (report.store) check_store(*report.store, node, out);
@@ -95,6 +118,8 @@ void check_report(const Overlay& overlay, const report::Node& report, const Subj
                     .subjects = {node},
                     .remedy = "Replace gateway.tls_cert_file, and send HUP to the node."},
                    WallTime{Duration{static_cast<Duration::rep>(us)}}, out);
+  // The gateways of a node share the list.
+  if (!report.gateways.empty()) check_revocations(overlay, report.gateways.front(), node, out);
   for (const report::OutboxTopic& each : report.outbox)
     if (!each.obstacle.empty())
       out.push_back(

@@ -105,9 +105,11 @@ struct Gateway {
   std::uint64_t connections = 0, messages_in = 0, messages_out = 0;
   std::uint64_t certificate_expires_us = 0;  // 0: it has no certificate
   std::vector<Client> clients{};
+  std::uint64_t revocations_from_us = 0, revocations_until_us = 0;  // 0: it has no list that expires
   static constexpr auto fields =
       Fields<&Gateway::protocol, &Gateway::listen, &Gateway::connections, &Gateway::messages_in,
-             &Gateway::messages_out, &Gateway::certificate_expires_us, &Gateway::clients>{};
+             &Gateway::messages_out, &Gateway::certificate_expires_us, &Gateway::clients,
+             &Gateway::revocations_from_us, &Gateway::revocations_until_us>{};
 };
 
 // A fault that the replicas have mended by themselves, possibly at the cost of sequence numbers or events.
