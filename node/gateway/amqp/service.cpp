@@ -25,6 +25,7 @@ class VersionSwitch final : public Session {
       session_ = std::make_shared<AmqpSession>(broker_, client_);
     return session_->on_bytes(input);
   }
+  void on_partial_record() override { pass(&Session::on_partial_record); }
   void on_writable() override { pass(&Session::on_writable); }
   void on_second() override { pass(&Session::on_second); }
   void on_stop() override { pass(&Session::on_stop); }

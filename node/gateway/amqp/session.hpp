@@ -11,6 +11,7 @@ class AmqpSession final : public Session, public std::enable_shared_from_this<Am
   AmqpSession(Broker& broker, std::shared_ptr<Client> client) : link_{broker, std::move(client)} {}
 
   std::size_t on_bytes(std::string_view input) override;
+  void on_partial_record() override { seconds_unheard_ = 0; }
   void on_writable() override;
   void on_second() override;
   void on_stop() override;

@@ -66,10 +66,11 @@ class Session {
   // Returns how many of the bytes it has consumed. The rest is offered again when more has arrived. A session
   // must close the connection as soon as a length exceeds its limit.
   virtual std::size_t on_bytes(std::string_view input) = 0;
-  virtual void on_writable() {}  // the client is no longer congested
-  virtual void on_second() {}    // about once a second
-  virtual void on_stop() {}      // the node stops; what the session writes now is sent if the socket has room
-  virtual void on_closed() {}    // by either side; it is the last call
+  virtual void on_partial_record() {}  // the client is sending a TLS record, which cannot be offered yet
+  virtual void on_writable() {}        // the client is no longer congested
+  virtual void on_second() {}          // about once a second
+  virtual void on_stop() {}    // the node stops; what the session writes now is sent if the socket has room
+  virtual void on_closed() {}  // by either side; it is the last call
 };
 
 }  // namespace boato::gateway

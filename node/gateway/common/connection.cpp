@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 
 namespace boato::gateway {
@@ -75,6 +76,7 @@ void Connection::receive() {
       input_ended_ = true;
       return close(read.error);
     }
+    if (read.is_partial && !closed_) session_->on_partial_record();
     if (read.size == 0) return;
     offer({shared_.scratch.data(), read.size});
     if (read.size < shared_.scratch.size() && !stream_->encrypted()) return;
@@ -211,11 +213,17 @@ const User& Connection::user() const {
   return user_ ? *user_ : nobody;
 }
 
+std::shared_ptr<const User> Connection::certified_user() const {
+  for (const std::string& name : stream_->certified_names())
+    if (auto user = shared_.credentials.find(name)) return user;
+  return nullptr;
+}
+
 bool Connection::log_in_silently() {
   on_certificates_changed();  // the handshake may have begun before a reload
   if (closed_) return false;
-  const std::string name = stream_->certified_name();
-  if (!user_ && (!name.empty() || !shared_.credentials.needs_login())) user_ = shared_.credentials.find(name);
+  if (!user_) user_ = certified_user();
+  if (!user_ && !shared_.credentials.needs_login()) user_ = shared_.credentials.find({});
   return user_ != nullptr;
 }
 
@@ -235,9 +243,7 @@ void Connection::log_in(std::string name, std::optional<std::string> password,
     done(user.error());
   };
   Loop& loop = shared_.context.loop;
-  const std::string certified = stream_->certified_name();
-  if (const auto user = certified.empty() ? nullptr : shared_.credentials.find(certified))
-    return loop.defer([finish, user] { finish(user); });
+  if (const auto user = certified_user()) return loop.defer([finish, user] { finish(user); });
   if (!password && shared_.credentials.needs_login())
     return loop.defer([finish] {
       finish(Error{Errc::not_allowed, "a user name and a password are needed"});
@@ -275,7 +281,7 @@ void Connection::on_users_changed() {
 
 void Connection::on_certificates_changed() {
   if (closed_ || stream_->is_trusted_by(shared_.tls)) return;
-  const bool is_login = user_ && user_->name == stream_->certified_name();
+  const bool is_login = user_ && std::ranges::count(stream_->certified_names(), user_->name) > 0;
   const std::string_view reason = "the client's certificate is no longer trusted";
   return is_login ? revoke(reason) : close(reason);
 }

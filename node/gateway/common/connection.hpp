@@ -69,6 +69,7 @@ class Connection final : public Client, public std::enable_shared_from_this<Conn
 
   [[nodiscard]] std::size_t unsent() const { return output_.size() - sent_; }
   [[nodiscard]] bool wants_input() const;
+  [[nodiscard]] std::shared_ptr<const User> certified_user() const;
   void note_refused_login(const std::string& name, const Error& error);
   void revoke(std::string_view reason);
   void receive();

@@ -10,11 +10,11 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <ctime>
 #include <filesystem>
+#include <map>
 
 namespace boato::gateway {
 namespace {
@@ -57,13 +57,48 @@ bool has_cr_pem_block(const std::string& path) {
   return false;
 }
 
+// 0: there is no such time.
+std::uint64_t epoch_us(const ASN1_TIME* time) {
+  std::tm fields{};
+  if (time == nullptr || ASN1_TIME_to_tm(time, &fields) != 1) return 0;
+  return static_cast<std::uint64_t>(std::max<std::time_t>(::timegm(&fields), 1)) * 1'000'000;
+}
+
+// OpenSSL reports every rejected certificate as "certificate verify failed".
+std::string tls_failure(const SSL* tls) {
+  const long verdict = SSL_get_verify_result(tls);
+  std::string failure = "TLS failed: " + take_tls_error();
+  if (verdict == X509_V_OK) return failure;
+  const bool is_list = verdict == X509_V_ERR_CRL_HAS_EXPIRED || verdict == X509_V_ERR_CRL_NOT_YET_VALID;
+  return failure + " (" + X509_verify_cert_error_string(verdict) +
+         (is_list ? ": gateway.tls_crl_file)" : ")");
+}
+
 }  // namespace
 
 std::uint64_t certificate_expires_us(const TlsContext& tls) {
   const X509* certificate = tls ? SSL_CTX_get0_certificate(tls.get()) : nullptr;
-  std::tm end{};
-  if (certificate == nullptr || ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &end) != 1) return 0;
-  return static_cast<std::uint64_t>(std::max<std::time_t>(::timegm(&end), 1)) * 1'000'000;
+  return certificate == nullptr ? 0 : epoch_us(X509_get0_notAfter(certificate));
+}
+
+Validity revocations_validity(const TlsContext& tls) {
+  if (!tls) return {};
+  // Of an authority's lists, the one that lasts longest counts.
+  std::map<unsigned long, Validity> by_authority;
+  const auto* objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(tls.get()));
+  for (int i = 0; i < sk_X509_OBJECT_num(objects); ++i) {
+    const X509_CRL* list = X509_OBJECT_get0_X509_CRL(sk_X509_OBJECT_value(objects, i));
+    if (list == nullptr) continue;
+    const ASN1_TIME* next = X509_CRL_get0_nextUpdate(list);
+    const Validity own{epoch_us(X509_CRL_get0_lastUpdate(list)),
+                       next == nullptr ? UINT64_MAX : epoch_us(next)};
+    Validity& best = by_authority[X509_NAME_hash_ex(X509_CRL_get_issuer(list), nullptr, nullptr, nullptr)];
+    if (own.until_us > best.until_us) best = own;
+  }
+  Validity all{0, UINT64_MAX};
+  for (const auto& [authority, each] : by_authority)
+    all = {std::max(all.from_us, each.from_us), std::min(all.until_us, each.until_us)};
+  return all.until_us == UINT64_MAX ? Validity{} : all;
 }
 
 bool requires_certificate(const Settings& settings) {
@@ -131,7 +166,7 @@ Stream::Outcome Stream::tls_outcome(int result, std::size_t size) {
   if (result == 1) return {size};
   const int error = SSL_get_error(tls_.get(), result);
   if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE) return {};
-  Outcome outcome{0, true, error == SSL_ERROR_SSL ? "TLS failed: " + take_tls_error() : ""};
+  Outcome outcome{0, true, error == SSL_ERROR_SSL ? tls_failure(tls_.get()) : ""};
   ERR_clear_error();
   return outcome;
 }
@@ -139,8 +174,11 @@ Stream::Outcome Stream::tls_outcome(int result, std::size_t size) {
 Stream::Outcome Stream::read(std::span<char> into) {
   if (!tls_) return socket_outcome(::recv(fd(), into.data(), into.size(), 0));
   std::size_t size = 0;
+  const auto before = BIO_number_read(SSL_get_rbio(tls_.get()));
   const int result = SSL_read_ex(tls_.get(), into.data(), into.size(), &size);
-  return tls_outcome(result, size);
+  Outcome outcome = tls_outcome(result, size);
+  outcome.is_partial = outcome.size == 0 && BIO_number_read(SSL_get_rbio(tls_.get())) > before;
+  return outcome;
 }
 
 Stream::Outcome Stream::write(std::string_view data) {
@@ -173,13 +211,19 @@ bool Stream::is_trusted_by(const TlsContext& tls) const {
   return trusted;
 }
 
-std::string Stream::certified_name() const {
+std::vector<std::string> Stream::certified_names() const {
   const X509* certificate = tls_ ? SSL_get0_peer_certificate(tls_.get()) : nullptr;
   if (certificate == nullptr || SSL_get_verify_result(tls_.get()) != X509_V_OK) return {};
-  std::array<char, 256> name{};
-  const int size =
-      X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name.data(), name.size());
-  return {name.data(), static_cast<std::size_t>(std::max(size, 0))};
+  const X509_NAME* subject = X509_get_subject_name(certificate);
+  std::vector<std::string> names;
+  for (int at = -1; (at = X509_NAME_get_index_by_NID(subject, NID_commonName, at)) >= 0;) {
+    unsigned char* text = nullptr;
+    const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+    if (size > 0) names.emplace_back(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
+    OPENSSL_free(text);
+  }
+  ERR_clear_error();
+  return names;
 }
 
 }  // namespace boato::gateway

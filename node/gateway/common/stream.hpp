@@ -11,6 +11,7 @@
 #include <memory>
 #include <span>
 #include <string>
+#include <vector>
 
 struct ssl_st;
 struct ssl_ctx_st;
@@ -22,6 +23,12 @@ using TlsContext = std::shared_ptr<ssl_ctx_st>;
 [[nodiscard]] Result<TlsContext> load_tls(const Settings& settings);
 // In microseconds since the epoch. 0 without a certificate.
 [[nodiscard]] std::uint64_t certificate_expires_us(const TlsContext& tls);
+// The time in which all revocation lists are valid, in microseconds since the epoch. Outside it, the clients
+// of some authority are refused. Both are 0 without a list that expires.
+struct Validity {
+  std::uint64_t from_us = 0, until_us = 0;
+};
+[[nodiscard]] Validity revocations_validity(const TlsContext& tls);
 // Whether every TLS client must show a certificate.
 [[nodiscard]] bool requires_certificate(const Settings& settings);
 
@@ -30,7 +37,8 @@ class Stream {
   struct Outcome {
     std::size_t size = 0;  // 0: it would block, or has ended
     bool ended = false;
-    std::string error{};  // of TLS
+    std::string error{};      // of TLS
+    bool is_partial = false;  // bytes have arrived, but no whole TLS record
   };
 
   // `tls` may be null.
@@ -46,8 +54,8 @@ class Stream {
 
   [[nodiscard]] int fd() const { return socket_.get(); }
   [[nodiscard]] bool encrypted() const { return tls_ != nullptr; }
-  // The common name of the client's verified certificate. Empty if there is none.
-  [[nodiscard]] std::string certified_name() const;
+  // The common names of the client's verified certificate, in UTF-8 and in the subject's order.
+  [[nodiscard]] std::vector<std::string> certified_names() const;
   // False if the client has shown a certificate that this context would not accept. Its dates do not count.
   [[nodiscard]] bool is_trusted_by(const TlsContext& tls) const;
 

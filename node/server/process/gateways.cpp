@@ -137,6 +137,8 @@ void Gateways::report_to(const Peer& peer) const {
                              status.counts.messages_in,
                              status.counts.messages_out,
                              status.certificate_expires_us};
+    reported.revocations_from_us = status.revocations.from_us;
+    reported.revocations_until_us = status.revocations.until_us;
     for (const auto& [key, address] : status.addresses) reported.listen.push_back(address);
     for (const gateway::ClientInfo& client : status.clients)
       reported.clients.push_back(

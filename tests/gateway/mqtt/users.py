@@ -6,6 +6,7 @@ import pathlib
 import signal
 import socket
 import ssl
+import time
 import unittest
 
 import raw
@@ -173,22 +174,56 @@ class Certificates(Case):
         self.add_node()
         self.assert_reload_ends_sensor(lambda: self.lab.certificate("ca"))
 
-    def test_a_revoked_certificate_ends_its_client(self):
+    def start_with_revocations(self) -> None:
         self.start("gateway.tls_crl_file=crl.pem")
         self.file("index").write_text("")
         self.file("ca.conf").write_text(
             "[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=1\n")
-
-        def authority(*args):
-            self.lab.run("ca", "-config", "ca.conf", "-cert", "ca.pem", "-keyfile", "ca.key", *args,
-                         program="openssl").ok()
-
-        def revoke():
-            authority("-revoke", self.sensor[0])
-            authority("-gencrl", "-out", "crl.pem")
-        authority("-gencrl", "-out", "crl.pem")
+        self.authority("-gencrl", "-out", "crl.pem")
         self.add_node()
+
+    def authority(self, *args: str) -> None:
+        self.lab.run("ca", "-config", "ca.conf", "-cert", "ca.pem", "-keyfile", "ca.key", *args, program="openssl").ok()
+
+    def test_a_revoked_certificate_ends_its_client(self):
+        def revoke():
+            self.authority("-revoke", self.sensor[0])
+            self.authority("-gencrl", "-out", "crl.pem")
+        self.start_with_revocations()
         self.assert_reload_ends_sensor(revoke)
+
+    def test_health_names_a_revocation_list_that_expires(self) -> None:
+        def reload(first_day: int, last_day: int, *expected: str) -> None:
+            first, last = (time.strftime("%Y%m%d%H%M%SZ", time.gmtime(time.time() + day * 86400))
+                           for day in (first_day, last_day))
+            self.authority("-gencrl", "-crl_lastupdate", first, "-crl_nextupdate", last, "-out", "crl.pem")
+            self.node.send(signal.SIGHUP)
+            until(lambda: severities() == list(expected), f"health reports {expected}")
+
+        def severities() -> list[str]:
+            return [problem["severity"] for problem in self.node.run("health", "--json").objects()[0]["problems"]
+                    if problem["kind"] == "revocation_list_expiring"]
+        self.start_with_revocations()
+        reload(-9, -1, "critical")
+        self.assert_refused(self.sensor)
+        self.node.need(lambda: "CRL has expired: gateway.tls_crl_file" in self.node.err(), "the cause")
+        reload(-9, 1, "warning")
+        reload(1, 9, "critical")
+        reload(-1, 1)
+        self.assertEqual(self.connect(certificate=self.sensor).connack.reason, 0)
+
+    def test_each_form_of_a_common_name_logs_in(self) -> None:
+        self.start(users={**USERS, "s\u00e9nsor": ("", "", "home/*")})
+        self.add_node()
+        bmp_string, t61_string, utf8_string = 0x800, 0x4, 0x2000
+        for subject, form, reason in (("/CN=sensor", bmp_string, 0), ("/CN=s\u00e9nsor", t61_string, 0),
+                                      ("/CN=Users/CN=sensor", utf8_string, 0), ("/CN=sensor/CN=x", utf8_string, 0),
+                                      ("/CN=Users/CN=nobody", bmp_string, 0x86)):
+            self.file("req.conf").write_text(f"[req]\ndistinguished_name=dn\nstring_mask=MASK:{form:#x}\n[dn]\n")
+            self.lab.run("req", "-config", "req.conf", "-x509", "-key", self.sensor[1], "-utf8", "-subj", subject,
+                         "-CA", "ca.pem", "-CAkey", "ca.key", "-out", self.sensor[0], program="openssl").ok()
+            with self.subTest(subject=subject, form=form):
+                self.assertEqual(self.connect(certificate=self.sensor).connack.reason, reason)
 
     def test_a_setting_requires_certificates(self):
         self.start("gateway.require_certificate=true")

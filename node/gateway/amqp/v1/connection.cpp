@@ -50,6 +50,7 @@ std::size_t Connection::on_bytes(std::string_view input) {
     used += size;
     if (!logged_in_ || expects_header_) flush();
   }
+  has_partial_input_ = used < input.size();
   flush();
   return used;
 }
@@ -163,6 +164,9 @@ void Connection::open() {
   const auto period = std::chrono::milliseconds{
       std::clamp<pn_millis_t>(pn_transport_get_remote_idle_timeout(driver_.transport) / 4 - 1, 50, 1000)};
   ticks_ = caller_.broker.context.loop.every(period, [this] {
+    // Proton gets only whole frames. An empty one tells it that the client is in the middle of sending.
+    if (std::exchange(has_partial_input_, false) && !caller_.held_since())
+      feed({"\0\0\0\x08\x02\0\0\0", header_bytes});
     // A client that is not read has missed no heartbeat.
     pn_transport_set_idle_timeout(driver_.transport,
                                   caller_.held_since() ? 0 : 2000U * caller_.broker.limits.heartbeat_s);

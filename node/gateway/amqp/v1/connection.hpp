@@ -19,6 +19,7 @@ class Connection final : public Session, public std::enable_shared_from_this<Con
   Connection& operator=(const Connection&) = delete;
 
   std::size_t on_bytes(std::string_view input) override;
+  void on_partial_record() override { has_partial_input_ = true; }
   void on_writable() override { wake_links(); }
   void on_second() override;
   void on_stop() override;
@@ -56,7 +57,8 @@ class Connection final : public Session, public std::enable_shared_from_this<Con
   std::string_view payload_;  // of the frame whose events are being processed
   std::shared_ptr<Login> login_;
   bool has_begun_ = false, logged_in_ = false, expects_header_ = true, process_due_ = false;
-  std::string failure_;  // for the log
+  bool has_partial_input_ = false;  // since the last tick
+  std::string failure_;             // for the log
   std::map<pn_link_t*, Attached> links_;
   Caller::Hold hold_;
   Loop::Handle ticks_;

@@ -24,7 +24,7 @@ std::size_t ClientHandler::on_bytes(std::string_view input) {
     if (fault) wire_->refuse(fault);
     if (!postponed_) used += frame.size;
   }
-  if (used > 0) last_heard_ = Clock::now();
+  last_heard_ = Clock::now();  // a client cannot ping in the middle of a long packet
   return used;
 }
 

@@ -17,6 +17,7 @@ class ClientHandler final : public Session, public std::enable_shared_from_this<
 
   std::size_t on_bytes(std::string_view input) override;
   void on_writable() override;
+  void on_partial_record() override { last_heard_ = Clock::now(); }
   void on_second() override;
   void on_stop() override;
   void on_closed() override;

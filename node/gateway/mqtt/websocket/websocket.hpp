@@ -22,6 +22,7 @@ class WebSocket final : public Session, public Client, public std::enable_shared
 
   std::size_t on_bytes(std::string_view input) override;
   void on_writable() override { session_->on_writable(); }
+  void on_partial_record() override { session_->on_partial_record(); }
   void on_second() override { session_->on_second(); }
   void on_stop() override { session_->on_stop(); }
   void on_closed() override { std::exchange(session_, nullptr)->on_closed(); }
