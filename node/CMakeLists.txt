@@ -231,6 +231,7 @@ set(store_sources
   store/damage_keeper.cpp
   store/ended_table.cpp
   store/file_shrinker.cpp
+  store/file_system.cpp
   store/log_positions.cpp
   store/log_reader.cpp
   store/log_store.cpp

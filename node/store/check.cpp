@@ -3,6 +3,7 @@
 
 #include "node/store/book.hpp"
 #include "node/store/ended_table.hpp"
+#include "node/store/file_system.hpp"
 #include "node/store/mark.hpp"
 #include "node/store/orders.hpp"
 #include "node/store/schema.hpp"
@@ -58,7 +59,12 @@ class Check {
   bool open() {
     db_ = open_to_scan(folder_, vfs_);
     db_.number("SELECT count(*) FROM sqlite_master");
-    return fine("database");
+    if (db_.trouble() != Trouble::busy || vfs_ != nullptr || !is_copy_on_write(folder_))
+      return fine("database");
+    say(State::note, "database",
+        "not checked, because a node has it to itself on a copy-on-write file system",
+        "a running node checks its store by itself; stop it for a check from outside");
+    return false;
   }
   bool fine(const char* what) {
     if (db_.trouble() == Trouble::none) return true;

@@ -46,7 +46,7 @@ Result<std::unique_ptr<LogStore>> LogStore::open(LogStoreOptions options) {
     RawFile wal{path, options.vfs, RawFile::Mode::read_write};
     if (!wal.rewrite() &&
         !(wal.out_of_space() && RawFile::remove(reserve_path(options.folder), options.vfs) && wal.rewrite()))
-      return Error{Errc::internal,
+      return Error{wal.out_of_space() ? Errc::disk_full : Errc::internal,
                    "the store " + options.folder + " cannot be opened: " + path + " cannot be written"};
   }
   std::unique_ptr<LogStore> store{new LogStore{std::move(options)}};
@@ -59,7 +59,7 @@ Result<std::unique_ptr<LogStore>> LogStore::open(LogStoreOptions options) {
 
 std::optional<Error> LogStore::prepare() {
   const auto unreadable = [this](const std::string& why) {
-    return Error{Errc::internal, "the store " + options_.folder + " cannot be opened: " + why};
+    return Error{obstacle_to_opening(), "the store " + options_.folder + " cannot be opened: " + why};
   };
   const auto lost = [this](const std::string& why) {
     return Error{Errc::conflict, "the store " + options_.folder + " has lost data: " + why};
@@ -81,7 +81,7 @@ std::optional<Error> LogStore::prepare() {
     if (auto error = make()) return error;
   }
   sqlite3_wal_hook(db_.raw(), on_wal, &log_pages_);
-  if (const auto newer = newer_format(db_)) return unreadable(*newer);
+  if (const auto newer = newer_format(db_)) return Error{Errc::bad_config, unreadable(*newer).detail};
   if (auto error = trouble()) return error;
   if (db_.number("SELECT format FROM store") == 1) migrate();
   tables_ = Tables{db_, &changes_};
@@ -105,6 +105,16 @@ std::optional<Error> LogStore::prepare() {
   return trouble();
 }
 
+// SQLite does not say why it cannot create a file, so the free space counts too.
+Errc LogStore::obstacle_to_opening() const {
+  constexpr std::uint64_t opening_bytes = std::uint64_t{1} << 20;
+  if (db_.trouble() == Trouble::busy) return Errc::would_block;
+  const Space device = device_space();
+  const bool is_full = db_.trouble() == Trouble::full || no_room_ || mark_.out_of_space() ||
+                       (device.total > 0 && device.free < opening_bytes);
+  return is_full ? Errc::disk_full : Errc::internal;
+}
+
 std::optional<Error> LogStore::make() {
   StoreRow row;
   row.incarnation = options_.fresh_incarnation;
@@ -117,8 +127,7 @@ std::optional<Error> LogStore::make() {
     db_.commit_with_sync();
   }
   if (db_.trouble() == Trouble::none) return std::nullopt;
-  return Error{db_.trouble() == Trouble::full ? Errc::disk_full : Errc::internal,
-               "cannot create a store in " + options_.folder + ": " + db_.why()};
+  return Error{obstacle_to_opening(), "cannot create a store in " + options_.folder + ": " + db_.why()};
 }
 
 // The new format is durable before the log gets a record, which an older release would ignore.

@@ -52,9 +52,9 @@ struct StoreCounts {
 
 class LogStore {
  public:
-  // Opens or makes the store of a folder. Errors: internal (it cannot be read or written), conflict (it has
-  // lost something, and `detail` says what: keep the folder under another name, and let rescue() fill a new
-  // one from it).
+  // Opens or makes the store of a folder. Errors: disk_full, would_block (another process holds a lock),
+  // bad_config (a newer format), internal (it cannot be read or written), conflict (it has lost something,
+  // and `detail` says what: keep the folder under another name, and let rescue() fill a new one from it).
   [[nodiscard]] static Result<std::unique_ptr<LogStore>> open(LogStoreOptions options);
   LogStore(const LogStore&) = delete;
   LogStore& operator=(const LogStore&) = delete;
@@ -102,6 +102,7 @@ class LogStore {
  private:
   explicit LogStore(LogStoreOptions options);
   std::optional<Error> prepare();
+  [[nodiscard]] Errc obstacle_to_opening() const;
   std::optional<Error> make();
   void migrate();
   void load();

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/store/schema.hpp"
 
+#include "node/store/file_system.hpp"
 #include "node/store/rows.hpp"
 
 #include <sqlite3.h>
@@ -11,7 +12,7 @@ namespace {
 // `check` is the RowCheck of the columns before it. `sum_a` and `sum_b` are a RunningSum.
 // The index by_stream repeats the digest, so that a row that does not check can still be told what it was;
 // opening reads both indexes, and no event.
-constexpr const char* tables = R"sql(
+constexpr const char* first_tables = R"sql(
 CREATE TABLE store(id INTEGER PRIMARY KEY, format INTEGER, incarnation INTEGER, commits INTEGER, arrivals INTEGER,
   clock INTEGER, logs INTEGER, topics INTEGER, streams INTEGER, "check" INTEGER);
 CREATE TABLE logs(id INTEGER PRIMARY KEY, domain BLOB, generation INTEGER, cid INTEGER, config BLOB,
@@ -68,6 +69,10 @@ std::string mark_path(const std::string& folder) { return folder + "/events.mark
 std::string reserve_path(const std::string& folder) { return folder + "/events.reserve"; }
 
 Database open_to_write(const std::string& folder, const char* vfs) {
+  // SQLite maps the index of its WAL from a file. If a write to a mapped page finds no space, the process
+  // gets SIGBUS. This VFS keeps the index on the heap, for the readers of this process too, and locks others
+  // out.
+  if (vfs == nullptr && is_copy_on_write(folder)) vfs = "unix-excl";
   Database db = prepared(folder, Database::Mode::read_write, vfs);
   // Only a new database can get the page map with which it gives space back.
   if (db.number("PRAGMA page_count") == 0) db.run("PRAGMA auto_vacuum=INCREMENTAL");
@@ -92,7 +97,7 @@ std::optional<std::string> newer_format(Database& db) {
   return "it has format " + std::to_string(format) + ", written by a newer version of boato";
 }
 
-bool make_tables(Database& db) { return db.run(tables); }
+bool make_tables(Database& db) { return db.run(first_tables); }
 
 bool add_wal_tables(Database& db) {
   const WalPosition start;

@@ -3,8 +3,11 @@
 
 #include "node/host/base/durable_files.hpp"
 #include "node/host/storage/store_reads.hpp"
+#include "node/store/file_system.hpp"
+#include "node/util/system_fault.hpp"
 
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <bit>
@@ -17,6 +20,27 @@ namespace boato {
 namespace {
 
 constexpr Duration disk_hangs_after = std::chrono::seconds{5};
+
+std::optional<Error> denied_access(const std::string& folder) {
+  std::vector<std::string> paths{folder};
+  std::error_code error;
+  for (std::filesystem::directory_iterator at{folder, error}, end; !error && at != end; at.increment(error))
+    if (at->path().filename().string().starts_with("events.")) paths.push_back(at->path());
+  for (const std::string& path : paths)
+    if (::access(path.c_str(), R_OK | W_OK) != 0) return system_fault("the store cannot use " + path);
+  return std::nullopt;
+}
+
+// Peer::start reports all of these as bad_config. The cause tells which may pass.
+Error opening_failure(const std::string& folder, const Error& error) {
+  if (error.code == Errc::bad_config) return error;
+  if (auto denied = denied_access(folder)) return *denied;
+  if (error.code == Errc::disk_full)
+    return caused_by(ENOSPC, {Errc::bad_config, error.detail + "; free space on its disk"});
+  if (error.code == Errc::would_block)
+    return caused_by(EBUSY, {Errc::bad_config, error.detail + " by another process"});
+  return caused_by(EIO, {Errc::bad_config, error.detail + "; run 'boato doctor' for repair advice"});
+}
 
 }  // namespace
 
@@ -31,15 +55,22 @@ Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, st
                                                    Inbox& inbox) {
   std::unique_ptr<HostStore> made{new HostStore{folder, fresh_incarnation, inbox}};
   struct stat info {};
-  if (::lstat(folder.c_str(), &info) != 0 && errno == ENOENT) return made;
-  if (::stat(folder.c_str(), &info) != 0)  // such as a symbolic link to a volume that is not mounted
-    return Error{Errc::bad_config, "the store " + folder + " cannot be reached: " + std::strerror(errno)};
+  const bool is_new = ::lstat(folder.c_str(), &info) != 0 && errno == ENOENT;
+  if (!is_new && ::stat(folder.c_str(), &info) != 0) {
+    const int cause = errno == ENOENT ? ENODEV : errno;  // a symbolic link to a volume that is not mounted
+    return caused_by(cause, system_fault("the store " + folder + " cannot be reached"));
+  }
+  if (const auto type =
+          network_file_system(is_new ? std::filesystem::path{folder}.parent_path().string() : folder))
+    return Error{Errc::bad_config,
+                 "the store " + folder + " is on a network file system (" + *type +
+                     "), whose locks and syncs cannot be trusted: use a local disk or a block volume"};
+  if (is_new) return made;
   auto opened = made->make();
   if (opened) opened = read_stored_topics(folder, made->state_);
   if (opened) return made;
   if (opened.error().code == Errc::too_large) return opened.error();  // a limit of the process
-  if (opened.error().code != Errc::conflict)
-    return Error{Errc::bad_config, opened.error().detail + "; run 'boato doctor' for repair advice"};
+  if (opened.error().code != Errc::conflict) return opening_failure(folder, opened.error());
   made->store_.reset();
   made->state_.clear();
   made->damage_ = opened.error().detail;
@@ -48,8 +79,7 @@ Result<std::unique_ptr<HostStore>> HostStore::open(const std::string& folder, st
 }
 
 Result<void> HostStore::make() {
-  if (!make_folder(folder_))
-    return Error{Errc::bad_config, "the store " + folder_ + " cannot be created: " + std::strerror(errno)};
+  if (!make_folder(folder_)) return system_fault("the store " + folder_ + " cannot be created");
   auto store = Store::open({folder_, nullptr, incarnation_, {}, {}}, {},
                            [this, store = incarnation_](StoreAnswer&& answer) {
                              inbox_.post([this, store, answer = std::move(answer)] {

@@ -17,7 +17,8 @@ constexpr Duration refill_answers_within = std::chrono::seconds{30},
 
 std::string StoreRefill::advice(const std::string& obstacle) const {
   return "; it cannot be refilled, because " + obstacle +
-         ": start the other replicas, if there are any, or run 'boato doctor " + data_dir_ + " --rescue'";
+         ": start the other replicas, if there are any, or stop this node and run 'boato doctor " +
+         data_dir_ + " --rescue'";
 }
 
 Result<void> StoreRefill::start(Time now) {
