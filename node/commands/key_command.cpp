@@ -25,6 +25,14 @@ Exit print_network_key(const Key32& key, Report& report) {
   return Exit::done;
 }
 
+// FAT and exFAT give every file the mode of the mount.
+void warn_if_shared(const std::string& file, const Report& report) {
+  if (struct stat facts{}; ::stat(file.c_str(), &facts) == 0 && (facts.st_mode & 077) != 0)
+    report.say("warning: other users can read " + file +
+               ", so a node will refuse it there: mount the volume with umask=077, or copy the file with "
+               "'install -m 600'");
+}
+
 Exit new_identity(const std::string& folder, Report& report) {
   struct stat facts {};
   if (::stat((folder + "/identity").c_str(), &facts) == 0) {
@@ -35,7 +43,9 @@ Exit new_identity(const std::string& folder, Report& report) {
   const auto data = DataFolder::open(folder);
   if (!data) return report.error(data.error());
   const auto seed = data->identity(fresh_key());
-  return seed ? print_identity(*seed, report) : report.error(seed.error());
+  if (!seed) return report.error(seed.error());
+  warn_if_shared(folder + "/identity", report);
+  return print_identity(*seed, report);
 }
 
 Exit new_network_key(const std::string& file, Report& report) {
@@ -45,8 +55,9 @@ Exit new_network_key(const std::string& file, Report& report) {
                         file + " already exists; remove it first, or choose another name");
   }
   const Key32 key = fresh_key();
-  const auto written = write_key_file(file, key);
-  return written ? print_network_key(key, report) : report.error(written.error());
+  if (const auto written = write_key_file(file, key); !written) return report.error(written.error());
+  warn_if_shared(file, report);
+  return print_network_key(key, report);
 }
 
 Exit print_password_hash(bool scram, Report& report) {

@@ -30,6 +30,23 @@ bool make_folder_with_mode(const std::string& path, mode_t mode) {
   return ::mkdir(path.c_str(), mode) == 0 ? sync_parent(path) : errno == EEXIST;
 }
 
+// NFS has no RENAME_NOREPLACE, and FAT has no hard links. exFAT through FUSE has neither, so an empty file
+// reserves the name there.
+bool rename_to_free_name(const std::string& from, const std::string& to) {
+  if (::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), RENAME_NOREPLACE) == 0) return true;
+  if (errno == EEXIST) return false;
+  if (::link(from.c_str(), to.c_str()) == 0) {
+    ::unlink(from.c_str());
+    return true;
+  }
+  if (!FileHandle{::open(to.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)}) return false;
+  if (std::rename(from.c_str(), to.c_str()) == 0) return true;
+  const int error = errno;
+  ::unlink(to.c_str());
+  errno = error;
+  return false;
+}
+
 }  // namespace
 
 bool sync_parent(const std::string& path) {
@@ -66,11 +83,7 @@ bool NewFile::sync() {
 
 bool NewFile::create() {
   if (!sync()) return false;
-  // NFS has no RENAME_NOREPLACE, and FAT has no hard links.
-  if (::renameat2(AT_FDCWD, temporary_.c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE) != 0) {
-    if (errno == EEXIST || ::link(temporary_.c_str(), path_.c_str()) != 0) return false;
-    ::unlink(temporary_.c_str());
-  }
+  if (!rename_to_free_name(temporary_, path_)) return false;
   temporary_.clear();
   return sync_parent(path_);
 }
