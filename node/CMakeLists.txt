@@ -381,6 +381,7 @@ set(program_sources
   server/process/gateways.cpp
   server/process/late_declarations.cpp
   server/process/service_notifier.cpp
+  server/process/start_wait.cpp
   server/socket/control_path.cpp
   server/socket/control_server.cpp
   util/log.cpp

@@ -18,6 +18,7 @@
 #include "node/server/process/gateways.hpp"
 #include "node/server/process/late_declarations.hpp"
 #include "node/server/process/service_notifier.hpp"
+#include "node/server/process/start_wait.hpp"
 #include "node/server/socket/control_path.hpp"
 #include "node/server/socket/control_server.hpp"
 #include "node/util/heap_trimmer.hpp"
@@ -25,6 +26,7 @@
 #include "node/util/log.hpp"
 #include "node/util/signals.hpp"
 #include "node/util/start_threads.hpp"
+#include "node/util/system_fault.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
 
@@ -79,7 +81,9 @@ class NodeRun {
 
  private:
   std::optional<Exit> await_addresses(Signals& signals);
-  std::optional<Exit> start();
+  std::optional<Exit> start_peer(Signals& signals);
+  std::optional<Exit> open_control_socket();
+  std::optional<Exit> start_servers();
   std::optional<Exit> await_refill(Signals& signals);
   std::optional<Exit> join(Signals& signals);
   std::optional<Exit> recover(Signals& signals);
@@ -104,16 +108,16 @@ class NodeRun {
   std::unique_ptr<Hub> hub_;
   std::unique_ptr<ControlServer> server_;
   std::unique_ptr<HttpServer> page_, metrics_;
-  std::optional<ServiceNotifier> notifier_;
+  ServiceNotifier notifier_;
   Subscription to_all_;
   std::optional<LateDeclarations> late_;
 };
 
-// What stands in the way at the start is mostly the configuration: an address in use, a key that others can
-// read.
+// A supervisor does not restart a node after Exit::usage, so a fault that may pass gets another code.
 Exit NodeRun::cannot_start(const Error& error) const {
   static_cast<void>(report_.error(error));
   log_->configure("error", config_.text("log.format"));  // what is undone again is no news
+  if (remedy_for(error) != Remedy::edit) return Exit::refused;
   switch (error.code) {
     case Errc::unreachable:
     case Errc::not_allowed:
@@ -123,20 +127,15 @@ Exit NodeRun::cannot_start(const Error& error) const {
 }
 
 std::optional<Exit> NodeRun::await_addresses(Signals& signals) {
-  for (auto warn_at = Clock::now(); const auto absent = absent_listen_address(config_);) {
-    if (Clock::now() >= warn_at) {
-      warn_at = Clock::now() + std::chrono::seconds{10};
-      log_->line("warn", "listen.waiting",
-                 Json{{"reason", *absent + " is not an address of this machine; waiting for it"}});
-    }
-    pollfd polled{signals.fd(), POLLIN, 0};
-    ::poll(&polled, 1, 200);
-    if (const int signal = signals.take(); signal == SIGINT || signal == SIGTERM) return Exit::done;
-  }
+  StartWait wait{"listen.waiting", *log_, notifier_, signals};
+  while (const auto absent = absent_listen_address(config_))
+    if (!wait.pause(std::chrono::milliseconds{200},
+                    *absent + " is not an address of this machine; waiting for it"))
+      return Exit::done;
   return std::nullopt;
 }
 
-std::optional<Exit> NodeRun::start() {
+std::optional<Exit> NodeRun::start_peer(Signals& signals) {
   const int ready_fd = arguments_.node.ready_fd;
   if (ready_fd >= 0 && ::fcntl(ready_fd, F_GETFD) < 0) {
     return report_.error(Exit::usage, Errc::bad_config,
@@ -146,11 +145,36 @@ std::optional<Exit> NodeRun::start() {
   Options options = config_.options(attributes);
   options.log = [log = log_](std::string_view line) { log->library_line(line); };
   if (options.name.empty() && !config_.text("node.socket_group").empty()) options.name = system_node_name();
-  was_started_before_ =
-      !options.data_dir.empty() && ::access((options.data_dir + "/catalog").c_str(), F_OK) == 0;
-  auto peer = Peer::start(std::move(options));
-  if (!peer) return cannot_start(peer.error());
-  peer_.emplace(std::move(*peer));
+  StartWait wait{"store.waiting", *log_, notifier_, signals};
+  while (true) {
+    was_started_before_ =
+        !options.data_dir.empty() && ::access((options.data_dir + "/catalog").c_str(), F_OK) == 0;
+    auto peer = Peer::start(options);
+    if (peer) {
+      peer_.emplace(std::move(*peer));
+      return std::nullopt;
+    }
+    if (remedy_for(peer.error()) != Remedy::wait) return cannot_start(peer.error());
+    if (!wait.pause(std::chrono::seconds{1}, peer.error().detail + "; retrying")) return Exit::done;
+  }
+}
+
+// The gateways and the overlay need no control socket, so a host without a writable folder does not stop the
+// node.
+std::optional<Exit> NodeRun::open_control_socket() {
+  auto server = ControlServer::start(config_, *hub_);
+  if (!server) {
+    if (!is_volume_unwritable(cause_of(server.error()))) return cannot_start(server.error());
+    log_->line("warn", "control.closed",
+               Json{{"reason", server.error().detail + "; local commands cannot reach this node: set "
+                                                       "XDG_RUNTIME_DIR to a writable folder"}});
+    return std::nullopt;
+  }
+  server_ = std::move(*server);
+  return std::nullopt;
+}
+
+std::optional<Exit> NodeRun::start_servers() {
   HubOwner owner = hub_owner_for(config_);
   owner.log = log_->history();
   owner.gateway_status = [this] { return gateways_.status(); };
@@ -159,11 +183,9 @@ std::optional<Exit> NodeRun::start() {
   for (const auto& [name, declared] : config_.topics())
     if (has_replicas(declared.contract)) hub_->reserve_name(name);
   apply_log_level();
-  notifier_.emplace([this] { static_cast<void>(store_status(*peer_)); });
+  notifier_.start_watchdog([this] { static_cast<void>(store_status(*peer_)); });
   if (const auto bound = gateways_.bind(*peer_, config_, log_); !bound) return cannot_start(bound.error());
-  auto server = ControlServer::start(config_, *hub_);
-  if (!server) return cannot_start(server.error());
-  server_ = std::move(*server);
+  if (const auto exit = open_control_socket()) return exit;
   for (const auto& [key, http] : {std::pair{"http.listen", &page_}, {"http.metrics_listen", &metrics_}}) {
     if (config_.text(key).empty()) continue;
     auto started = HttpServer::start(config_, key, *hub_);
@@ -189,14 +211,11 @@ std::optional<Exit> NodeRun::start() {
 
 // The peer replaces a damaged store when the other replicas answer. After a power cut, they may start later.
 std::optional<Exit> NodeRun::await_refill(Signals& signals) {
-  for (const auto end = Clock::now() + std::chrono::seconds{20};;) {
-    const StoreStatus store = store_status(*peer_);
-    if (store.state != StoreStatus::State::damaged) return std::nullopt;
-    if (Clock::now() >= end) return cannot_start({Errc::bad_config, store.reason});
-    pollfd polled{signals.fd(), POLLIN, 0};
-    ::poll(&polled, 1, 50);
-    if (const int signal = signals.take(); signal == SIGINT || signal == SIGTERM) return drain(signals);
-  }
+  StartWait wait{"store.waiting", *log_, notifier_, signals};
+  for (auto store = store_status(*peer_); store.state == StoreStatus::State::damaged;
+       store = store_status(*peer_))
+    if (!wait.pause(std::chrono::milliseconds{50}, store.reason)) return drain(signals);
+  return std::nullopt;
 }
 
 // Without end: the peers to join through may come later. Says so now and then.
@@ -214,7 +233,7 @@ std::optional<Exit> NodeRun::join(Signals& signals) {
     }
     if (Clock::now() < warn_at) continue;
     warn_at = Clock::now() + std::chrono::seconds{10};
-    notifier_->send("READY=1\nSTATUS=cannot join yet");  // the other hosts may boot later
+    notifier_.send("READY=1\nSTATUS=cannot join yet");  // the other hosts may boot later
     std::string reason = "cannot join through " + join_texts(config_.list("network.join"), ",");
     if (!ready.error().detail.empty()) reason += " (" + ready.error().detail + ")";
     log_->line(
@@ -244,7 +263,7 @@ std::optional<Exit> NodeRun::recover(Signals& signals) {
     const auto fetches = [](const Recovering& topic) { return topic.progressing && topic.behind > 0; };
     if (Clock::now() - start < std::chrono::seconds{1} || std::ranges::none_of(waiting, fetches)) continue;
     start = Clock::now();
-    notifier_->send("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=catching up");
+    notifier_.send("EXTEND_TIMEOUT_USEC=60000000\nSTATUS=catching up");
   }
   for (const Recovering& topic : waiting) {
     const std::string reason = topic.topic.empty()
@@ -337,7 +356,7 @@ void NodeRun::say_ready() {
              Json{{"id", id},
                   {"name", peer_->name()},
                   {"listen", listen},
-                  {"control", server_->path()},
+                  {"control", server_ ? server_->path() : ""},
                   {"http", page_ ? page_->address() : ""},
                   {"metrics", metrics_ ? metrics_->address() : ""},
                   {"version", version}});
@@ -392,7 +411,7 @@ void NodeRun::reload_secrets() {
 Exit NodeRun::drain(Signals& signals) {
   const Duration within = config_.duration("node.drain");
   log_->line("info", "node.drain", Json{{"reason", "draining for at most " + to_text(within)}});
-  notifier_->send("STOPPING=1");
+  notifier_.send("STOPPING=1");
   const FileHandle done{::eventfd(0, EFD_CLOEXEC)};
   std::optional<Result<CloseReport>> closed;
   const auto close = [&] {
@@ -435,7 +454,8 @@ Exit NodeRun::drain(Signals& signals) {
 Exit NodeRun::run(Signals& signals) {
   if (const auto faults = find_config_faults(config_); !faults.empty()) return cannot_start(faults.front());
   if (const auto exit = await_addresses(signals)) return *exit;
-  if (const auto exit = start()) return *exit;
+  if (const auto exit = start_peer(signals)) return *exit;
+  if (const auto exit = start_servers()) return *exit;
   if (const auto exit = await_refill(signals)) return *exit;
   if (const auto exit = join(signals)) return *exit;
   if (const auto exit = recover(signals)) return *exit;
@@ -443,7 +463,7 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto exit = hear_all()) return *exit;
   if (const auto served = gateways_.serve(); !served) return report_.error(served.error());
   hub_->set_joined();
-  notifier_->send(is_offline(*peer_) ? "READY=1\nSTATUS=started offline" : "READY=1\nSTATUS=joined");
+  notifier_.send(is_offline(*peer_) ? "READY=1\nSTATUS=started offline" : "READY=1\nSTATUS=joined");
   log_->flush();
   // The ready line waits until stdout takes it, so that signals are handled meanwhile.
   pollfd polled[2] = {{signals.fd(), POLLIN, 0}, {STDOUT_FILENO, POLLOUT, 0}};

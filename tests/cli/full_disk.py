@@ -51,6 +51,16 @@ class FullDisk(store_lab.StoreTest):
         os.unlink(self.filler)
         self.publish("after")
 
+    def test_a_new_node_waits_for_space(self) -> None:
+        self.fill()
+        late, stopped = (self.lab.node(name, "--data-dir", os.path.join(self.disk, name), wait=False) for name in "bc")
+        for node in (late, stopped):
+            node.need(lambda: "store.waiting" in node.err(), "the warning")
+            self.assertIn("No space left on device", node.err())
+        self.assertEqual(stopped.stop(), 0)
+        os.unlink(self.filler)
+        late.ready()
+
     def reserve(self):
         path = os.path.join(self.store, "events.reserve")
         return os.stat(path).st_blocks * 512 if os.path.exists(path) else 0

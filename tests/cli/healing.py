@@ -3,6 +3,7 @@
 """A replica with a damaged, hanging or failed disk heals without a command, and no decision counts on it meanwhile."""
 import glob
 import os
+import re
 import signal
 
 from fleet_lab import NO_QUORUM, ORDERED, WAIT, FleetTest, await_admission
@@ -83,11 +84,12 @@ class Healing(FleetTest):
         kill_all([b, c])
         os.unlink(f"{self.store}/events.mark")
         c.start(wait=False)
-        self.assertEqual(c.wait(), 2)
-        self.assertRegex(c.err(), "boato node: .* on b are down or behind: .* --rescue")
+        warning = "store.waiting.* on b are down or behind: .* --rescue"
+        c.need(lambda: re.search(warning, c.err()), "the warning")
+        self.assertEqual(c.lines(), [])
         self.assertFalse(os.path.exists(f"{self.store}/damaged"))
         b.start()
-        c.start()
+        c.ready()
         self.assertTrue(os.path.exists(f"{self.store}/damaged/events.db"))
         self.leave_alone(a, b, c)
         self.need_keys(c)

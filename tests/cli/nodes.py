@@ -41,7 +41,7 @@ class NodeProcess(LabTest):
         again = self.lab.node("b", "--data-dir", "data")
         self.assertEqual(again.id, first.id)
         result = self.lab.run("node", "--name", "c", "--listen", "127.0.0.1:0", "--data-dir", "data")
-        self.need_exit(result, 2, "in use")
+        self.need_exit(result, 4, "in use")
 
     def test_usr1_writes_its_state_into_the_log(self):
         node = self.lab.node("a")

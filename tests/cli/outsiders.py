@@ -86,7 +86,7 @@ class Mistakes(LabTest):
     def test_a_port_in_use(self):
         node = self.lab.node("a")
         result = self.lab.run("node", "--name", "b", "--listen", node.address)
-        self.need_exit(result, 2, node.address, "in use")
+        self.need_exit(result, 4, node.address, "in use")
 
     def test_addresses_that_are_none(self):
         self.need_exit(self.lab.run("node", "--listen", "localhost"), 2, "localhost")

@@ -33,9 +33,40 @@ class Store(store_lab.StoreTest):
         self.assertEqual(os.readlink(self.store), self.lab.path("moved"))
 
         os.rename(self.lab.path("moved"), self.lab.path("unmounted"))
-        refused = self.lab.run("node", "--listen", "127.0.0.1:0", "--data-dir", self.folder)
-        self.need_exit(refused, 2, "cannot be reached")
+        self.node.start(wait=False)
+        self.assertIn("cannot be reached", self.node.logged("store.waiting")["reason"])
         self.assertIn("missing folder", self.lab.run("doctor", self.folder).text)
+        os.rename(self.lab.path("unmounted"), self.lab.path("moved"))
+        self.node.ready()
+
+    def test_a_start_waits_for_the_volume_of_its_data_folder(self) -> None:
+        os.symlink(self.lab.path("volume"), self.lab.path("data"))
+        node = self.lab.node("a", "--data-dir", "data", wait=False)
+        node.need(lambda: "is a link to a missing folder" in node.err(), "the warning")
+        os.mkdir(self.lab.path("volume"), 0o700)
+        node.ready()
+
+    def test_a_start_waits_for_a_lock_of_another_process(self) -> None:
+        self.started()
+        self.node.stop()
+        with contextlib.closing(sqlite3.connect(self.database, timeout=PATIENCE)) as db:
+            db.execute("BEGIN IMMEDIATE")
+            self.node.start(wait=False)
+            self.assertIn("locked by another process", self.node.logged("store.waiting")["reason"])
+        self.node.ready()
+        self.assertEqual(self.history(1), ["one"])
+
+    def test_only_a_start_that_needs_an_edit_ends_with_code_2(self) -> None:
+        self.started()
+        start = ("node", "--name", "b", "--listen")
+        self.need_exit(self.lab.run(*start, self.node.address), 4, "in use")
+        for option in ("--http", "--mqtt"):
+            self.need_exit(self.lab.run(*start, "127.0.0.1:0", option, self.node.address), 4, "in use")
+        self.need_exit(self.lab.run(*start, "127.0.0.1:0", "--data-dir", self.folder), 4, "in use")
+        self.node.stop()
+        with contextlib.closing(sqlite3.connect(self.database)) as db:
+            db.executescript("UPDATE store SET format = 1000")
+        self.need_exit(self.lab.run(*start, "127.0.0.1:0", "--data-dir", self.folder), 2, "newer version")
 
     def test_a_rescue_leaves_a_newer_store_alone(self):
         self.started()

@@ -12,15 +12,19 @@
 
 namespace boato {
 
-ServiceNotifier::ServiceNotifier(std::function<void()> probe) {
-  const char *path = std::getenv("NOTIFY_SOCKET"), *timeout = std::getenv("WATCHDOG_USEC");
+ServiceNotifier::ServiceNotifier() {
+  const char* path = std::getenv("NOTIFY_SOCKET");
   if (path == nullptr) return;
   path_ = path;
   if (path_.starts_with('@')) path_.front() = '\0';  // an abstract socket
   socket_ = FileHandle{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+}
+
+void ServiceNotifier::start_watchdog(std::function<void()> probe) {
+  const char* timeout = std::getenv("WATCHDOG_USEC");
   const Duration interval = bounded(
       Duration{static_cast<Duration::rep>(parse_count(timeout == nullptr ? "" : timeout).value_or(0) / 3)});
-  if (interval == Duration{0}) return;
+  if (!socket_ || interval == Duration{0}) return;
   watchdog_ = std::jthread{[this, interval, probe = std::move(probe)](const std::stop_token& stop) {
     std::mutex mutex;
     std::condition_variable_any unsignalled;

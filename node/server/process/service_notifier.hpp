@@ -14,10 +14,11 @@ namespace boato {
 
 class ServiceNotifier {
  public:
+  ServiceNotifier();
+
   // If systemd asks for a watchdog, a thread calls `probe` before each sign of life. It must block if the
   // node hangs.
-  explicit ServiceNotifier(std::function<void()> probe);
-
+  void start_watchdog(std::function<void()> probe);
   void send(std::string_view assignments) const;
 
  private:

@@ -2,6 +2,7 @@
 #include "node/server/socket/control_path.hpp"
 
 #include "node/server/base/socket_user.hpp"
+#include "node/util/system_fault.hpp"
 #include "node/util/text.hpp"
 
 #include <sys/socket.h>
@@ -14,6 +15,7 @@
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
+#include <optional>
 
 namespace boato {
 namespace {
@@ -50,6 +52,31 @@ FileHandle connect_socket(const std::string& path) {
   return trusted ? std::move(handle) : FileHandle{};
 }
 
+// The last one serves a container whose root is read-only.
+std::vector<std::string> own_folders() {
+  if (const std::string runtime = variable("XDG_RUNTIME_DIR"); !runtime.empty()) return {runtime + "/boato"};
+  const std::string temporary = variable("TMPDIR"), name = "/boato-" + std::to_string(::geteuid());
+  return {(temporary.empty() ? "/tmp" : temporary) + name, "/dev/shm" + name};
+}
+
+// Whoever owns the folder owns the sockets in it.
+Result<void> check_own_folder(const std::string& folder) {
+  struct stat facts {};
+  if (::lstat(folder.c_str(), &facts) != 0) return system_fault(folder);
+  if (!S_ISDIR(facts.st_mode) || facts.st_uid != ::geteuid())
+    return Error{Errc::bad_config,
+                 folder + " is not a folder of this user; set XDG_RUNTIME_DIR to one that is"};
+  if ((facts.st_mode & 077) != 0)
+    return Error{Errc::bad_config, folder + " is accessible to other users: chmod 700 " + folder};
+  return {};
+}
+
+// False, with errno: the folder cannot be created, or is on a read-only volume.
+bool make_folder_for_sockets(const std::string& folder, mode_t mode) {
+  if (::mkdir(folder.c_str(), mode) == 0) return ::chmod(folder.c_str(), mode) == 0;
+  return errno == EEXIST && (::access(folder.c_str(), W_OK) == 0 || errno != EROFS);
+}
+
 void add_sockets(const std::string& folder, const std::string& name, std::vector<std::string>& paths) {
   if (!name.empty()) return paths.push_back(folder + '/' + name + ".sock");
   const auto before = static_cast<std::ptrdiff_t>(paths.size());
@@ -62,7 +89,8 @@ void add_sockets(const std::string& folder, const std::string& name, std::vector
 std::vector<std::string> control_sockets(const Config& config) {
   if (const std::string path = variable("BOATO_SOCKET"); !path.empty()) return {path};
   std::vector<std::string> paths;
-  if (const auto own = control_folder(false)) add_sockets(*own, config.text("node.name"), paths);
+  for (const std::string& folder : own_folders())
+    if (check_own_folder(folder)) add_sockets(folder, config.text("node.name"), paths);
   add_sockets(config.text("node.system_dir"), config.text("node.name"), paths);
   return paths;
 }
@@ -77,42 +105,27 @@ bool is_node_name(std::string_view name) {
   return letters && !name.empty() && name.size() <= 64 && name.front() != '.';
 }
 
-Result<std::string> control_folder(bool make) {
-  const std::string runtime = variable("XDG_RUNTIME_DIR");
-  std::string temporary = variable("TMPDIR");
-  if (temporary.empty()) temporary = "/tmp";
-  const std::string folder =
-      runtime.empty() ? temporary + "/boato-" + std::to_string(::geteuid()) : runtime + "/boato";
-  if (make && ::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
-    return Error{Errc::bad_config,
-                 "cannot create the folder for control sockets, " + folder + ": " + std::strerror(errno)};
-  }
-  struct stat facts {};
-  if (::lstat(folder.c_str(), &facts) != 0) return Error{Errc::no_such, folder + ": " + std::strerror(errno)};
-  if (!S_ISDIR(facts.st_mode) || facts.st_uid != ::geteuid()) {
-    return Error{Errc::bad_config,
-                 folder + " is not a folder of this user; set XDG_RUNTIME_DIR to one that is"};
-  }
-  if ((facts.st_mode & 077) != 0) {
-    return Error{Errc::bad_config, folder + " is accessible to other users: chmod 700 " + folder};
-  }
-  return folder;
-}
-
 Result<std::string> control_path(const Config& config, std::string_view name) {
   if (const std::string path = variable("BOATO_SOCKET"); !path.empty()) return path;
   const std::string file = '/' + std::string{name} + ".sock";
-  if (config.text("node.socket_group").empty()) {
-    const auto folder = control_folder(true);
-    if (!folder) return folder.error();
-    return *folder + file;
+  if (!config.text("node.socket_group").empty()) {
+    const std::string& folder = config.text("node.system_dir");
+    if (make_folder_for_sockets(folder, 0755) || !is_volume_unwritable(errno)) {
+      if (owns_alone(::geteuid(), folder)) return folder + file;
+      return Error{Errc::bad_config,
+                   "node.system_dir: " + folder + " must be a folder that only this user can write to"};
+    }
   }
-  const std::string& folder = config.text("node.system_dir");
-  if (::mkdir(folder.c_str(), 0755) == 0) ::chmod(folder.c_str(), 0755);
-  if (!owns_alone(::geteuid(), folder))
-    return Error{Errc::bad_config,
-                 "node.system_dir: " + folder + " must be a folder that only this user can write to"};
-  return folder + file;
+  std::optional<Error> first_fault;
+  for (const std::string& folder : own_folders()) {
+    if (make_folder_for_sockets(folder, 0700)) {
+      if (const auto own = check_own_folder(folder); !own) return own.error();
+      return folder + file;
+    }
+    if (!first_fault) first_fault = system_fault("cannot use the folder for control sockets, " + folder);
+    if (!is_volume_unwritable(cause_of(*first_fault))) break;
+  }
+  return *first_fault;
 }
 
 Result<FileHandle> connect_control(const Config& config) {

@@ -16,11 +16,10 @@ namespace boato {
 // A node's name is part of a file name: letters, digits, '.', '_' and '-', at most 64, no '.' in front.
 [[nodiscard]] bool is_node_name(std::string_view name);
 
-// $XDG_RUNTIME_DIR/boato, else boato-<uid> under the system's temporary folder; made with mode 0700 if
-// `make`. An error if it is not ours alone, because who owns the folder owns the sockets in it.
-[[nodiscard]] Result<std::string> control_folder(bool make);
-
-// For a node: $BOATO_SOCKET, else <name>.sock in that folder, or in node.system_dir if it has a socket group.
+// For a node: $BOATO_SOCKET, or else NAME.sock in the first of these folders whose volume can be written:
+// node.system_dir, if the node has a socket group; $XDG_RUNTIME_DIR/boato or, without that variable,
+// boato-UID in the temporary folder and in /dev/shm. It creates the folder. Errors: bad_config, with their
+// cause.
 [[nodiscard]] Result<std::string> control_path(const Config& config, std::string_view name);
 
 // A connection to the node with the name node.name, or else to the first one by name that answers. This
