@@ -30,13 +30,14 @@ def _socket_paths(name: str | None) -> list[str]:
     if path := os.environ.get("BOATO_SOCKET"):
         return [path]
     runtime, temporary = os.environ.get("XDG_RUNTIME_DIR"), os.environ.get("TMPDIR") or "/tmp"
-    folders = (f"{runtime}/boato" if runtime else f"{temporary}/boato-{os.geteuid()}",
-               os.environ.get("BOATO_NODE_SYSTEM_DIR") or "/run/boato")
+    own = [f"{runtime}/boato"] if runtime else [f"{top}/boato-{os.geteuid()}" for top in (temporary, "/dev/shm")]
+    folders = [os.environ.get("BOATO_NODE_SYSTEM_DIR") or "/run/boato"]
     file = glob.escape(name) if name else "*"
-    # Any user can create the first folder in /tmp.
-    with contextlib.suppress(OSError):
-        if os.lstat(folders[0]).st_uid != os.geteuid():
-            return sorted(glob.glob(f"{glob.escape(folders[1])}/{file}.sock"))
+    # Any user can create such a folder in /tmp.
+    for folder in reversed(own):
+        with contextlib.suppress(OSError):
+            if os.lstat(folder).st_uid == os.geteuid():
+                folders.insert(0, folder)
     return [path for folder in folders for path in sorted(glob.glob(f"{glob.escape(folder)}/{file}.sock"))]
 
 
