@@ -3,6 +3,8 @@
 
 #include "overlay/base/text.hpp"
 
+#include <net/if.h>
+
 #include <netinet/in.h>
 
 #include <algorithm>
@@ -46,6 +48,12 @@ Result<Endpoint> parse_endpoint(std::string_view text) {
     return bad("an IPv6 address must be enclosed in [ ]");
   if (host.empty()) return bad("it has no host");
   out.host = std::string{host};
+  if (const auto percent = host.find('%'); percent != std::string_view::npos) {
+    out.zone = host.substr(percent + 1);
+    Address address;
+    if (out.zone.empty() || !from_text('[' + out.host.substr(0, percent) + "]:0", address))
+      return bad("only an IPv6 address can have a zone, as in [fe80::1%eth0]");
+  }
   if (Address address; from_text(rest, address)) out.address = address;
   // The resolver would read such a number as octal.
   if (!out.address && host.find_first_not_of("0123456789.") == std::string_view::npos &&
@@ -73,6 +81,17 @@ SocketAddress to_socket(const Address& address) {
   }
   return out;
 }
+
+SocketAddress to_socket(const Address& address, const std::string& zone) {
+  SocketAddress out = to_socket(address);
+  if (!is_link_local(address)) return out;
+  std::uint32_t index = ::if_nametoindex(zone.c_str());
+  if (index == 0) std::from_chars(zone.data(), zone.data() + zone.size(), index);
+  reinterpret_cast<sockaddr_in6&>(out.storage).sin6_scope_id = index;
+  return out;
+}
+
+bool is_link_local(const Address& address) { return address.ip[0] == 0xfe && (address.ip[1] & 0xc0) == 0x80; }
 
 Address from_socket(const sockaddr* address) {
   Address out;

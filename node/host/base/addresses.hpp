@@ -21,7 +21,8 @@ struct Endpoint {
   std::string host;
   std::uint16_t port = 0;
   std::optional<PeerId> id{};
-  std::optional<Address> address{};  // if `host` is an IP address
+  std::optional<Address> address{};  // if `host` is an IP address without a zone
+  std::string zone{};                // of an IPv6 address: the name or the number of an interface
 };
 
 // Errors: bad_config.
@@ -34,6 +35,9 @@ struct SocketAddress {
   [[nodiscard]] const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
 };
 [[nodiscard]] SocketAddress to_socket(const Address& address);
+// A link-local address is of use only with the zone that it belongs to.
+[[nodiscard]] SocketAddress to_socket(const Address& address, const std::string& zone);
+[[nodiscard]] bool is_link_local(const Address& address);
 [[nodiscard]] Address from_socket(const sockaddr* address);
 
 }  // namespace boato

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/net/address_choice.hpp"
 
+#include "node/host/base/addresses.hpp"
 #include "overlay/base/address_kinds.hpp"
 
 #include <algorithm>
@@ -45,7 +46,8 @@ class Ranking {
   void add_observed_translations(bool dialled) {
     for (const ObservedAddress& seen : facts_.observed) {
       const auto assumed = wildcard_at(facts_.listeners, seen.address);
-      if (assumed && seen.dialled == dialled && !is_loopback(seen.address) && !interface_of(seen.address))
+      if (assumed && seen.dialled == dialled && !is_loopback(seen.address) && !is_link_local(seen.address) &&
+          !interface_of(seen.address))
         add(dialled ? seen.address : assumed);
     }
   }

@@ -35,7 +35,7 @@ std::optional<std::vector<InterfaceAddress>> read_interfaces() {
     if (!at->ifa_addr || (at->ifa_addr->sa_family != AF_INET && at->ifa_addr->sa_family != AF_INET6))
       continue;
     const Address address = from_socket(at->ifa_addr);
-    if (address.ip[0] == 0xfe && (address.ip[1] & 0xc0) == 0x80) continue;
+    if (is_link_local(address)) continue;
     found.push_back({address, ::if_nametoindex(at->ifa_name), (at->ifa_flags & has_carrier) != 0,
                      (at->ifa_flags & IFF_MULTICAST) != 0, is_bridge_name(at->ifa_name)});
   }

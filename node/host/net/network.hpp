@@ -61,6 +61,8 @@ class Network {
   void sign_peer_record(const Self& self) { record_.sign(self); }
   // A connection to one of these addresses must authenticate as the given peer.
   void expect(std::vector<std::pair<Address, PeerId>> peers) { expected_ = std::move(peers); }
+  // The interfaces through which link-local addresses are dialled.
+  void set_zones(std::map<Address, std::string> zones) { zones_ = std::move(zones); }
   void forget_failures(const Address& address) { dial_failures_.erase(address); }
   void on_keys_changed();
   // Ends the connections from an address that this host no longer has.
@@ -177,6 +179,7 @@ class Network {
   std::map<std::uint64_t, Check> checks_;
   std::vector<DialWish> failed_dials_;
   std::vector<std::pair<Address, PeerId>> expected_;
+  std::map<Address, std::string> zones_;
   std::map<Address, DialFailure> dial_failures_;
   OwnPeerRecord record_;
   Time checked_until_{};  // other peers are testing this peer's addresses

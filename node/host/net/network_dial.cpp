@@ -91,7 +91,13 @@ void Network::try_next(Time now, std::uint64_t dial) {
 
 bool Network::connect(Time now, std::uint64_t dial, const Address& address) {
   Dial& each = dials_.at(dial);
-  const SocketAddress target = to_socket(address);
+  const auto zone = zones_.find(address);
+  if (zone == zones_.end() && is_link_local(address)) {
+    if (each.is_remembered())
+      remember(now, address, "a link-local address needs a zone, as in [fe80::1%eth0]");
+    return false;
+  }
+  const SocketAddress target = zone == zones_.end() ? to_socket(address) : to_socket(address, zone->second);
   const int fd = ::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd >= 0) tune(fd);
   if (fd < 0 || !bind_port(fd, address, each.wish.punch_port) ||

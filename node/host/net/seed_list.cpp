@@ -16,12 +16,15 @@ SeedList::SeedList(const std::vector<Endpoint>& join, PeerCore& core, Network& n
 void SeedList::collect() {
   addresses_.clear();
   std::vector<std::pair<Address, PeerId>> expected;
+  std::map<Address, std::string> zones;
   for (const HostName& name : names_)
     for (const Address& address : name.addresses()) {
       addresses_.push_back(address);
       if (const auto& id = name.endpoint().id) expected.emplace_back(address, *id);
+      if (!name.endpoint().zone.empty()) zones.emplace(address, name.endpoint().zone);
     }
   network_.expect(std::move(expected));
+  network_.set_zones(std::move(zones));
 }
 
 void SeedList::on_dial(Time now, const DialWish& dial) {
