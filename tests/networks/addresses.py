@@ -155,6 +155,31 @@ class Addresses(NetworkTest):
                 self.assertEqual(node.peers(), [])
                 self.assertEqual(node.status()["counters"]["boato_core_total{counter=dials}"], 0)
 
+    def test_discovery_hears_on_more_than_20_interfaces(self) -> None:
+        machine = self.net.machine("a", self.net.segment())
+        add = "for i in $(seq 25); do ip link add d$i type veth peer name e$i; ip addr add 10.200.$i.1/24 dev d$i;" \
+              "ip link set d$i up; ip link set e$i up; done"
+        machine.sh(add)
+        machine.nft("table inet mute { chain out { type filter hook output priority 0; udp dport 7470 drop; }; }")
+        a = machine.node(*DISCOVER)
+        machine.sh("for i in $(seq 25); do ip link del d$i; done;" + add)
+        machine.plug(self.lan)
+        self.need_link(a, self.net.machine("b", self.lan).node(*DISCOVER))
+        until(lambda: machine.sh("ip -4 maddr").count("239.255.74.70") == 27, "a listens on all interfaces")
+
+    def test_a_seed_may_have_a_link_local_address(self) -> None:
+        seed, member = self.net.machine("seed", self.lan), self.net.machine("member", self.net.segment(), self.lan)
+        seed.sh("ip addr add fe80::7/64 dev eth0 nodad")
+        member.sh("ip addr add fe80::8/64 dev eth1 nodad")
+        first = seed.node(listen=endpoint("::"))
+        second = member.node(join=[endpoint("fe80::7%eth1")], listen=endpoint("::"))
+        self.need_link(first, second)
+        for address, cause in (("fe80::7", "needs a zone"), ("fe80::7%eth9", "eth9")):
+            refused = self.lab.run("peers", "--join", endpoint(address), enter=member.enter)
+            self.need_exit(refused, 3, cause)
+        self.need_exit(self.lab.run("node", "--join", endpoint("10.1.0.1%eth0")), 2, "zone")
+        self.assertNotIn("fe80", str([node.status()["advertised"] for node in (first, second)]))
+
 
 if __name__ == "__main__":
     main()

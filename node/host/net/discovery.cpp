@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/net/discovery.hpp"
 
+#include "node/util/system_fault.hpp"
 #include "overlay/base/address_kinds.hpp"
 #include "overlay/membership/membership.hpp"
 
@@ -35,19 +36,25 @@ Discovery::Discovery(PeerCore& core, const AddressFacts& facts, std::vector<Key3
 
 Result<void> Discovery::check() const {
   if (v4_.error() == 0 || v6_.error() == 0) return {};
-  return Error{Errc::unreachable, "network.discover: cannot use UDP port " + std::to_string(discovery_port) +
-                                      ": " + std::strerror(v4_.error())};
+  return caused_by(v4_.error(), {Errc::unreachable, "network.discover: cannot use UDP port " +
+                                                        std::to_string(discovery_port) + ": " +
+                                                        std::strerror(v4_.error())});
 }
 
 const GroupSocket& Discovery::socket_for(const InterfaceAddress& local) const {
   return is_v4(local.address) ? v4_ : v6_;
 }
 
+bool Discovery::join_groups() {
+  std::set<unsigned> v4, v6;
+  for (const InterfaceAddress& local : facts_.interfaces)
+    if (carries_beacons(local)) (is_v4(local.address) ? v4 : v6).insert(local.index);
+  return v4_.join(v4) && v6_.join(v6);
+}
+
 void Discovery::tick(Time now) {
-  if (joined_ != facts_.interfaces) {
+  if (joined_ != facts_.interfaces && join_groups()) {
     joined_ = facts_.interfaces;
-    for (const InterfaceAddress& local : joined_)
-      if (carries_beacons(local)) socket_for(local).join(local.index);
     next_beacon_ = now;
   }
   receive(now, v4_);

@@ -26,6 +26,7 @@ class Discovery {
   void tick(Time now);
 
  private:
+  [[nodiscard]] bool join_groups();
   void receive(Time now, const GroupSocket& socket);
   void announce(Time now);
   [[nodiscard]] const GroupSocket& socket_for(const InterfaceAddress& local) const;

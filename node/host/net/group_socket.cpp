@@ -29,12 +29,26 @@ GroupSocket::~GroupSocket() {
   if (fd_ >= 0) ::close(fd_);
 }
 
-void GroupSocket::join(unsigned interface) const {
+// Linux allows a socket only 20 memberships, and counts those of deleted interfaces too. It passes a group's
+// datagrams to every socket on their port, so other sockets can hold the memberships.
+bool GroupSocket::join(const std::set<unsigned>& interfaces) {
+  if (fd_ < 0) return true;
   group_req request{};
-  request.gr_interface = interface;
   request.gr_group = to_socket(group_).storage;
-  ::setsockopt(fd_, is_v4(group_) ? int{IPPROTO_IP} : int{IPPROTO_IPV6}, MCAST_JOIN_GROUP, &request,
-               sizeof request);
+  const auto fits = [&](const FileHandle& member) {
+    return member && (::setsockopt(member.get(), is_v4(group_) ? int{IPPROTO_IP} : int{IPPROTO_IPV6},
+                                   MCAST_JOIN_GROUP, &request, sizeof request) == 0 ||
+                      (errno != ENOBUFS && errno != ENOMEM));
+  };
+  std::vector<FileHandle> members;
+  for (const unsigned interface : interfaces) {
+    request.gr_interface = interface;
+    if (!members.empty() && fits(members.back())) continue;
+    if (!fits(members.emplace_back(::socket(request.gr_group.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0))))
+      return false;
+  }
+  members_ = std::move(members);
+  return true;
 }
 
 // The default hop limit of multicast datagrams is 1.

@@ -4,10 +4,13 @@
 
 #include <boato/types.hpp>
 
+#include "node/util/file_handle.hpp"
 #include "overlay/base/strong.hpp"
 
 #include <optional>
+#include <set>
 #include <span>
+#include <vector>
 
 namespace boato {
 
@@ -20,8 +23,10 @@ class GroupSocket {
   GroupSocket& operator=(const GroupSocket&) = delete;
 
   [[nodiscard]] int error() const { return error_; }  // errno if the socket could not be opened, or 0
-  // `interface` is an interface index. Both ignore a failure, because interfaces come and go.
-  void join(unsigned interface) const;
+  // Is a member of the group on exactly these interfaces, given by their indexes. False: the process lacks
+  // descriptors or memory for some of them.
+  [[nodiscard]] bool join(const std::set<unsigned>& interfaces);
+  // It ignores a failure, because interfaces come and go.
   void send(unsigned interface, Bytes datagram) const;
   // Empty if no datagram waits.
   [[nodiscard]] std::optional<Bytes> receive(std::span<std::byte> buffer) const;
@@ -30,6 +35,7 @@ class GroupSocket {
   Address group_;
   int fd_ = -1;
   int error_ = 0;
+  std::vector<FileHandle> members_;
 };
 
 }  // namespace boato
