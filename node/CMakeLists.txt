@@ -172,11 +172,13 @@ set(host_sources
   host/inspect/node_log.cpp
   host/inspect/node_report.cpp
   host/inspect/node_reporter.cpp
+  host/inspect/peer_metrics.cpp
   host/inspect/replica_survey.cpp
   host/inspect/report_exchange.cpp
   host/inspect/routing_metrics.cpp
   host/inspect/state_log.cpp
   host/inspect/survey.cpp
+  host/inspect/topic_counters.cpp
   host/join_gate.cpp
   host/net/acceptor.cpp
   host/net/address_choice.cpp

@@ -26,7 +26,7 @@ Observers::Observers(Time now, PeerCore& core, HostLog& log, const Observed& obs
       observed_{observed},
       state_log_{now, core, log},
       inspector_(common_, core, observed.connectivity.network(), observed.services.topics().subscriptions(),
-                 observed.drops, counts_, observed.own.addresses()),
+                 observed.drops, observed.own.addresses()),
       reporter_(core, device_, observed.connectivity.network(), observed.services.queues(),
                 observed.persistence.store(), observed.persistence.healing(), counts_),
       journal_{observed.connectivity.network().loop(), log, timeline_path(observed.parts, core.self())},
@@ -72,8 +72,11 @@ void Observers::on_survey(Time now, const std::vector<NotedProblem>& problems) {
 }
 
 std::vector<Metric> Observers::metrics(Time now) {
-  std::vector<Metric> all = inspector_.metrics();
+  std::vector<Metric> all;
   std::vector<TopicView> topics = core_.topics();
+  topic_counters_.add_to(topics, all);
+  metrics_.add_to(all);
+  add_drop_metrics(inspector_.drops(), all);
   device_.add_metrics(now, all);
   add_routing_metrics(topics, observed_.services.topics().subscriptions(), all);
   add_health_metrics(core_, common_.timings, observed_.persistence.store(), std::move(topics), all);

@@ -14,8 +14,10 @@
 #include "node/host/inspect/host_inspector.hpp"
 #include "node/host/inspect/node_log.hpp"
 #include "node/host/inspect/node_reporter.hpp"
+#include "node/host/inspect/peer_metrics.hpp"
 #include "node/host/inspect/report_exchange.hpp"
 #include "node/host/inspect/state_log.hpp"
+#include "node/host/inspect/topic_counters.hpp"
 #include "node/host/persistence.hpp"
 
 namespace boato {
@@ -66,6 +68,9 @@ class Observers final : public EngineObserver {
   StateLog state_log_;
   NodeLog node_log_{core_, log_};
   HostInspector inspector_;
+  PeerMetrics metrics_{common_, core_, observed_.connectivity.network(),
+                       observed_.services.topics().subscriptions(), counts_};
+  TopicCounters topic_counters_;
   DeviceWatch device_{core_, observed_.connectivity.network(), log_};
   NodeReporter reporter_;
   NameCache names_{core_.nodes()};

@@ -11,6 +11,7 @@ namespace {
 
 std::string_view help_for(std::string_view family) {
   static const std::map<std::string_view, std::string_view> texts{
+      {"boato_access_refused_total", "Drops of data that was forged, or that its peer may not send."},
       {"boato_bytes_total", "Bytes of frames, by direction and flow class."},
       {"boato_consumer_lag_events",
        "Stored events that a durable subscription has not committed; the ten worst of each topic."},

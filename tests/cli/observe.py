@@ -9,7 +9,7 @@ import socket
 import subprocess
 import unittest
 
-from harness import BOATO, PATIENCE, SOURCE, LabTest, main, until
+from harness import BOATO, PATIENCE, SOURCE, Control, LabTest, main, until
 
 
 class Observing(LabTest):
@@ -24,6 +24,23 @@ class Observing(LabTest):
             until(lambda: re.search(rf"(?m)^{protocol} +1 ", self.at("alpha", "status")), f"status counts {protocol}")
             self.assertIn(f'boato_gateway_connections{{protocol="{protocol}"}} 1', node.http("/metrics")[1])
         subprocess.run(["promtool", "check", "metrics"], input=node.http("/metrics")[1], text=True, check=True)
+
+    def test_no_event_counter_falls_or_counts_twice(self) -> None:
+        node = self.lab.node("alpha", "--http", "0")
+        subscriber = node.sub("#")
+        before: dict[str, int] = {}
+        sent = 0
+        control = Control(self.lab, "alpha")
+        for topics in (["other", *(f"t{number}" for number in range(104))] * 2, ["t99"] * 9, ["late"] * 20):
+            for topic in topics:
+                control.ask(do="pub", topic=topic, payload="x")
+            sent += len(topics)
+            subscriber.need(lambda: len(subscriber.objects("event")) == sent, "all events")
+            series = re.findall(r'boato_events_delivered_total{topic="(.*)"} (\d+)', node.http("/metrics")[1])
+            counts = {topic: int(count) for topic, count in series}
+            self.assertEqual((len(series), len(counts), sum(counts.values())), (101, 101, sent))
+            self.assertEqual([topic for topic in before if counts.get(topic, 0) < before[topic]], [])
+            before = counts
 
     def test_metrics_names_and_log_events_of_a_small_fleet(self):
         a = self.lab.node("alpha", "--data-dir", "a", "--http", "0", "--set", "log.level=debug")
@@ -62,7 +79,7 @@ class Observing(LabTest):
             json.dump({"groups": [{"name": "dashboard", "rules": records}]}, file)
         subprocess.run(["promtool", "check", "rules", self.lab.path("panels.yml")], check=True, capture_output=True)
         with open(rules) as file:
-            for name in set(re.findall(r"boato_\w+", file.read() + " ".join(queries))) - {"boato_drops_total"}:
+            for name in set(re.findall(r"boato_\w+", file.read() + " ".join(queries))):
                 self.assertIn(name, text)
 
         for command in (

@@ -58,6 +58,6 @@ groups:
         labels: {severity: warning}
         annotations: {summary: "Receipts at {{ $labels.instance }} take more than a second"}
       - alert: BoatoAccessRefused
-        expr: increase(boato_drops_total{reason=~"forged|not_allowed"}[10m]) > 0
+        expr: increase(boato_access_refused_total[10m]) > 0
         labels: {severity: warning}
-        annotations: {summary: "{{ $labels.instance }} has refused data of the peer {{ $labels.peer }}"}
+        annotations: {summary: "{{ $labels.instance }} has refused data ({{ $labels.reason }}): 'boato status' there names the peer"}

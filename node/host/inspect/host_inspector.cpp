@@ -13,15 +13,11 @@
 #include "overlay/wire/records.hpp"
 
 #include <algorithm>
-#include <array>
 #include <map>
 #include <optional>
 
 namespace boato {
 namespace {
-
-constexpr std::array<std::string_view, flows> flow_class_labels{"control", "reliable", "unreliable",
-                                                                "repair"};
 
 OrderInfo to_order_info(const OrderView& view) {
   OrderInfo info;
@@ -177,101 +173,6 @@ std::vector<Dropped> HostInspector::drops() const {
     row.count = count;
   }
   std::ranges::stable_sort(out, std::greater{}, &Dropped::count);
-  return out;
-}
-
-// Only the busiest topics get their own label, which bounds the number of labels. The rest count as "other".
-void HostInspector::add_topic_metrics(std::vector<Metric>& out) const {
-  constexpr std::size_t labelled_topics_max = 100;
-  const auto add = [&](const std::string& topic, std::uint64_t received, std::uint64_t delivered) {
-    out.push_back({"boato_events_received_total", {{"topic", topic}}, static_cast<double>(received)});
-    out.push_back({"boato_events_delivered_total", {{"topic", topic}}, static_cast<double>(delivered)});
-  };
-  std::vector<TopicView> views = core_.topics();
-  std::ranges::sort(views, std::greater{}, [](const TopicView& t) { return t.received + t.delivered; });
-  std::uint64_t other_received = 0, other_delivered = 0;
-  for (std::size_t i = 0; i < views.size(); ++i) {
-    if (i < labelled_topics_max) {
-      add(views[i].name, views[i].received, views[i].delivered);
-    } else {
-      other_received += views[i].received;
-      other_delivered += views[i].delivered;
-    }
-  }
-  if (views.size() > labelled_topics_max) add("other", other_received, other_delivered);
-}
-
-std::vector<Metric> HostInspector::metrics() const {
-  std::vector<Metric> out;
-  const auto add = [&](std::string name, double value,
-                       std::vector<std::pair<std::string, std::string>> labels = {}) {
-    out.push_back({std::move(name), std::move(labels), value});
-  };
-  const auto count = [&](Counter counter) {
-    return static_cast<double>(core_counters_[static_cast<std::size_t>(counter)]);
-  };
-
-  add_topic_metrics(out);
-  add("boato_events_published_total", count(Counter::events_published));
-  add("boato_events_forwarded_total", count(Counter::events_forwarded));
-  add("boato_events_dropped_total", count(Counter::events_duplicate), {{"reason", "duplicate"}});
-  add("boato_events_dropped_total", count(Counter::events_refused), {{"reason", "refused"}});
-  add("boato_events_filtered_total", static_cast<double>(common_.home->filtered()));
-  add("boato_gaps_total", count(Counter::events_lost), {{"reason", "lost"}});
-  add("boato_gaps_total", static_cast<double>(common_.home->refused() + common_.home->oversized()),
-      {{"reason", "refused"}});
-  add("boato_publish_refused_total", static_cast<double>(common_.refused_full.load()),
-      {{"code", "would_block"}});
-
-  const NetworkCounts net = network_.counts();
-  for (std::size_t i = 0; i < flows; ++i) {
-    const std::string name{flow_class_labels[i]};
-    add("boato_bytes_total", static_cast<double>(net.bytes_in[i]), {{"direction", "in"}, {"class", name}});
-    add("boato_bytes_total", static_cast<double>(net.bytes_out[i]), {{"direction", "out"}, {"class", name}});
-    add("boato_queue_bytes", static_cast<double>(network_.queued_bytes(static_cast<Flow>(i))),
-        {{"class", name}});
-  }
-  add("boato_wire_bytes_total", static_cast<double>(net.wire_in), {{"direction", "in"}});
-  add("boato_wire_bytes_total", static_cast<double>(net.wire_out), {{"direction", "out"}});
-  add("boato_queue_bytes", static_cast<double>(common_.outboxes->bytes()), {{"class", "outbox"}});
-  add("boato_queue_bytes", static_cast<double>(common_.home->lent_bytes()), {{"class", "lent"}});
-  add("boato_queue_bytes", static_cast<double>(core_.cache().bytes()), {{"class", "cache"}});
-  add("boato_slab_bytes", static_cast<double>(common_.home->slabs().live_bytes()), {{"state", "live"}});
-  add("boato_slab_bytes", static_cast<double>(common_.home->slabs().idle_bytes()), {{"state", "idle"}});
-
-  add("boato_links", static_cast<double>(network_.links()), {{"role", "any"}});
-  add("boato_links", static_cast<double>(core_.membership().active().size()), {{"role", "active"}});
-  const auto relayed =
-      std::ranges::count_if(core_.links().all(), [](const LinkInfo& link) { return link.relays > 0; });
-  add("boato_links", static_cast<double>(relayed), {{"role", "relayed"}});
-  const RelayLoad load = core_.relay_load();
-  add("boato_relay_circuits", static_cast<double>(load.circuits));
-  add("boato_relay_bytes_total", count(Counter::bytes_relayed));
-  add("boato_queue_bytes", static_cast<double>(load.buffered_bytes), {{"class", "relay"}});
-  add("boato_members",
-      static_cast<double>(core_.membership().active().size() + core_.membership().passive().size()));
-  const auto& feeds = subscriptions_.feeds();
-  add("boato_subscriptions", static_cast<double>(feeds.size()));
-  add("boato_lagging_subscriptions",
-      static_cast<double>(std::ranges::count_if(feeds, [](const auto& feed) { return feed->lags(); })));
-  add("boato_limit_hits_total", static_cast<double>(net.strangers_refused), {{"limit", "strangers"}});
-  add("boato_limit_hits_total", static_cast<double>(net.links_refused), {{"limit", "links"}});
-  add("boato_limit_hits_total", static_cast<double>(net.refused_lagging), {{"limit", "link_queue"}});
-  add("boato_limit_hits_total", static_cast<double>(net.dropped_oldest), {{"limit", "unreliable_queue"}});
-  add("boato_limit_hits_total", static_cast<double>(net.reads_paused), {{"limit", "verifications"}});
-  add("boato_handshakes_refused_total", static_cast<double>(net.handshakes_refused));
-  add("boato_strangers", static_cast<double>(network_.gate().strangers()));
-  for (const Dropped& drop : drops())
-    add("boato_drops_total", static_cast<double>(drop.count),
-        {{"reason", drop.reason},
-         {"topic", drop.other ? "other" : drop.topic},
-         {"peer", drop.other  ? "other"
-                  : drop.peer ? to_text(*drop.peer)
-                              : ""}});
-  // Every counter of the core is also exported under its internal name.
-  for (std::size_t i = 0; i < counters; ++i)
-    add("boato_core_total", static_cast<double>(core_counters_[i]),
-        {{"counter", std::string{to_string(static_cast<Counter>(i))}}});
   return out;
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// HostInspector reports the state of a running peer to tools: topology, topics, metrics and dropped events.
+// HostInspector reports the state of a running peer to tools: topology, topics and dropped events.
 // It also runs the surveys, which request the state of other peers. Loop thread only.
 #pragma once
 
@@ -28,19 +28,17 @@ class HostInspector {
   // All arguments must outlive the inspector. `addresses` are the addresses at which this peer is reachable.
   HostInspector(const PeerCommon& common, PeerCore& core, Network& network,
                 const SubscriptionTable& subscriptions, const DropTable& drops,
-                const CoreCounters& core_counters, const std::vector<Address>& addresses)
+                const std::vector<Address>& addresses)
       : common_{common},
         core_{core},
         network_{network},
         subscriptions_{subscriptions},
         drops_{drops},
-        core_counters_{core_counters},
         addresses_{addresses} {}
 
   [[nodiscard]] Topology topology();
   [[nodiscard]] std::vector<TopicInfo> topics() const;
   [[nodiscard]] std::optional<TopicInfo> topic(std::string_view name) const;
-  [[nodiscard]] std::vector<Metric> metrics() const;
   [[nodiscard]] std::vector<Dropped> drops() const;
 
   // The result is empty if `topic` names an unknown topic.
@@ -61,14 +59,12 @@ class HostInspector {
   // `view` is that of the topic's carrier, if it is open.
   [[nodiscard]] TopicInfo describe(const TopicRecord& named, const TopicRecord* carrier,
                                    const std::optional<TopicView>& view) const;
-  void add_topic_metrics(std::vector<Metric>& out) const;
 
   const PeerCommon& common_;
   PeerCore& core_;
   Network& network_;
   const SubscriptionTable& subscriptions_;
   const DropTable& drops_;
-  const CoreCounters& core_counters_;
   const std::vector<Address>& addresses_;
   std::vector<std::unique_ptr<Survey>> surveys_;
   std::uint32_t last_survey_token_ = 0;
