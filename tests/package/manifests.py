@@ -70,21 +70,34 @@ class Manifests(LabTest):
                       lambda name: self.probe(name, check) == 200,
                       lambda name: self.probe(name, "/healthz") == 200)
 
+    def test_no_key_enters_the_build_context(self) -> None:
+        text = (PACKAGE / "compose.yaml").read_text()
+        compose = yaml.safe_load(text)
+        self.assertRegex(compose["secrets"]["network_key"]["file"], r"^\$\{BOATO_KEY:\?")
+        self.assertIn("export BOATO_KEY=~/", text)
+        self.assertIn("**/*.key", pathlib.Path(SOURCE, ".dockerignore").read_text().splitlines())
+        built = [service["image"] for service in compose["services"].values() if "build" in service]
+        self.assertEqual(len(built), len(set(built)))
+
     def test_kubernetes(self):
         *_, stateful_set = yaml.safe_load_all((PACKAGE / "kubernetes.yaml").read_text())
         pod = stateful_set["spec"]["template"]["spec"]
         (container,) = pod["containers"]
+        secret = dict(re.findall(r"--from-literal=(\S+)=(\S+)", (PACKAGE / "kubernetes.yaml").read_text()))
 
         def settings_of(name):
             fields, env = {"metadata.name": name, "metadata.namespace": "default"}, {}
             for entry in container["env"]:
-                value = entry.get("value") or fields[entry["valueFrom"]["fieldRef"]["fieldPath"]]
+                source = entry.get("valueFrom", {})
+                value = entry.get("value") or (secret[source["secretKeyRef"]["key"]] if "secretKeyRef" in source
+                                               else fields[source["fieldRef"]["fieldPath"]])
                 env[entry["name"]] = re.sub(r"\$\((\w+)\)", lambda found: env[found[1]], value)
             return env
 
         def passes(probe):
             return lambda name: self.probe(name, container[probe]["httpGet"]["path"]) == 200
         names = [f"boato-{number}" for number in range(stateful_set["spec"]["replicas"])]
+        self.assertEqual(settings_of(names[0])["BOATO_NETWORK_NAME"], "NAME")
         self.exercise({name: settings_of(name) for name in names}, pod["terminationGracePeriodSeconds"],
                       passes("readinessProbe"), passes("livenessProbe"))
 

@@ -1,13 +1,16 @@
 # SPDX-License-Identifier: Apache-2.0
-# Three storage nodes on one host. In this folder:
-#   boato key new network.key && sudo chown 7470 network.key
-#   docker compose up --build --wait
+# Three storage nodes on one host. The key must be outside the source tree, which is the build context.
+# In this folder:
+#   export BOATO_KEY=~/boato-network.key
+#   boato key new "$BOATO_KEY" && sudo chown 7470 "$BOATO_KEY"
+#   docker build -f Dockerfile -t boato ../..
+#   docker compose up --wait
 #   docker compose exec a boato nodes
 name: boato
 
 x-node: &node
   image: boato
-  build: {context: ../.., dockerfile: tools/package/Dockerfile}
+  pull_policy: never
   restart: unless-stopped
   # It must exceed node.drain, or a stopping node loses the events that it still holds.
   stop_grace_period: 40s
@@ -40,6 +43,6 @@ services:
     volumes: ["c:/var/lib/boato"]
 
 secrets:
-  network_key: {file: ./network.key}
+  network_key: {file: "${BOATO_KEY:?set it to the path of the network key}"}
 
 volumes: {a: {}, b: {}, c: {}}

@@ -1,10 +1,12 @@
 # SPDX-License-Identifier: Apache-2.0
 # Three storage nodes. Build the image from the Dockerfile, push it to your registry, and name it below. Then:
-#   boato key new network.key
-#   kubectl create secret generic boato --from-file=network.key
+#   boato key new ~/boato-network.key
+#   kubectl create secret generic boato --from-file=network.key="$HOME/boato-network.key" \
+#     --from-literal=network.name=NAME
 #   kubectl apply -f kubernetes.yaml
 #   kubectl exec boato-0 -- boato nodes
-# A program in the cluster joins through boato:7470, with the same key.
+# Give each installation a NAME of its own, because pods of different ones reuse each other's addresses.
+# A program in the cluster joins through boato:7470, with the same key and network name.
 apiVersion: v1
 kind: Service
 metadata:
@@ -74,6 +76,10 @@ spec:
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: metadata.namespace}
+            # An installation whose secret has no name keeps the name "default".
+            - name: BOATO_NETWORK_NAME
+              valueFrom:
+                secretKeyRef: {name: boato, key: network.name, optional: true}
             - {name: BOATO_NETWORK_ADVERTISE, value: "$(BOATO_NODE_NAME).boato.$(NAMESPACE).svc:7470"}
             - {name: BOATO_NETWORK_JOIN, value: "boato-0.boato:7470,boato-1.boato:7470,boato-2.boato:7470"}
             - {name: BOATO_NETWORK_KEY_FILE, value: /run/secrets/boato/network.key}
