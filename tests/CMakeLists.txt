@@ -377,6 +377,9 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(tool_files cli cli/tool_files.py)
     boato_script_test(full_disk cli cli/full_disk.py)
     set_tests_properties(cli.full_disk PROPERTIES SKIP_RETURN_CODE 77)
+    boato_script_test(file_systems cli cli/file_systems.py)
+    set_tests_properties(cli.file_systems PROPERTIES SKIP_RETURN_CODE 77)
+    boato_script_test(alerts cli cli/alerts.py)
     boato_script_test(health cli cli/health.py)
     set_tests_properties(cli.health PROPERTIES SKIP_RETURN_CODE 77)
     boato_script_test(http_api cli cli/http_api.py)
@@ -491,6 +494,7 @@ if(BOATO_BUILD_TESTS)
   foreach(suite IN ITEMS cli.admin cli.domains cli.fleet cli.full_disk cli.health cli.idle cli.inputs cli.lifecycle
                          cli.many_names cli.many_topics cli.nodes cli.outsiders cli.queue_examples cli.queue_faults
                          cli.replacement cli.request_reply cli.routing cli.swarm32 cli.backup_property cli.restore cli.restarts
+                         cli.alerts cli.file_systems
                          cli.stalled_readers networks.direct networks.distance networks.relayed walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
