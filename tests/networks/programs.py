@@ -30,8 +30,10 @@ class Programs(NetworkTest):
 
     def test_a_node_needs_a_key_and_keeps_an_address_that_it_was_given(self) -> None:
         machine = self.machines[0]
-        self.need_exit(self.lab.run("node", *DISCOVER, enter=machine.enter, env={"BOATO_NETWORK_KEY_FILE": ""}), 2,
-                       "network.key_file")
+        keyless = self.lab.start("node", "node", *DISCOVER, enter=machine.enter, env={"BOATO_NETWORK_KEY_FILE": ""})
+        self.assertIn("listen=127.0.0.1:7470", keyless.need(keyless.lines, "it starts, as in release 0.4.0")[0])
+        keyless.need(lambda: "network.discover needs a network key" in keyless.err(), "the warning")
+        keyless.stop()
         self.lab.use_network_key()
         for words, address in (((), "0.0.0.0:7470"), (("--listen", "127.0.0.1:0"), "127.0.0.1:")):
             node = self.lab.start("node", "node", *DISCOVER, *words, enter=machine.enter)

@@ -319,18 +319,17 @@ Result<void> apply_leaf(Settings& settings, Options& options) {
 }
 
 // Discovery works between hosts, so it needs a key, and replaces the default of listening on loopback. A peer
-// that has seeds, or that only dials, can do its work without either.
-Result<void> apply_discovery(const Settings& settings, Options& options) {
-  if (!settings.discover || options.listen.empty()) return {};
-  if (options.network_key_file.empty() && options.invitation.empty() && !settings.open) {
-    if (!options.join.empty()) return {};
-    return Error{Errc::bad_config,
-                 "network.discover needs a network key, or anyone on the segment could join: set "
-                 "network.key_file (boato key new), or network.open = true"};
-  }
+// that has seeds or an address of its own can do its work without discovery, so it starts and warns.
+Result<void> apply_discovery(Settings& settings, Options& options) {
+  if (!settings.discover) return {};
+  settings.discovery_lacks_key =
+      options.network_key_file.empty() && options.invitation.empty() && !settings.open;
   const auto sets_listen = [](const auto& setting) { return setting.first == "network.listen"; };
-  if (options.listen == Options{}.listen && std::ranges::none_of(options.set, sets_listen))
+  if (options.listen != Options{}.listen || std::ranges::any_of(options.set, sets_listen)) return {};
+  if (!settings.discovery_lacks_key)
     options.listen = {"0.0.0.0:0"};
+  else if (options.join.empty())
+    return Error{Errc::bad_config, std::string{discovery_needs_key}};
   return {};
 }
 

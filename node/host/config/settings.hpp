@@ -11,9 +11,14 @@
 
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace boato {
+
+inline constexpr std::string_view discovery_needs_key =
+    "network.discover needs a network key, or anyone on the segment could join: set network.key_file "
+    "(boato key new), or network.open = true";
 
 struct Settings {
   CoreConfig core;
@@ -24,11 +29,12 @@ struct Settings {
   bool leaf = false;
   bool outbox = true;  // applies to a peer that has a data folder and stores no replicas
   bool discover = false;
-  bool open = false;             // listen beyond the loopback without a network key
-  bool check_own_rights = true;  // false: only the other peers refuse what this one may not do
-  bool drops_authority = false;  // access.authority is "none"
-  std::string own_grant;         // from an invitation; may be empty
-  std::string frame_log;         // a file for all received frames; empty: none
+  bool discovery_lacks_key = false;  // It is on, but neither a key nor network.open is given.
+  bool open = false;                 // listen beyond the loopback without a network key
+  bool check_own_rights = true;      // false: only the other peers refuse what this one may not do
+  bool drops_authority = false;      // access.authority is "none"
+  std::string own_grant;             // from an invitation; may be empty
+  std::string frame_log;             // a file for all received frames; empty: none
   std::size_t links_max = 512;
   std::size_t leaf_links_max = 10000;
   std::size_t outbox_bytes_max = std::size_t{8} << 20;

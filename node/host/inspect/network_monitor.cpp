@@ -103,6 +103,9 @@ void NetworkMonitor::find_different_settings(Time now, std::vector<NetworkProble
     out.push_back({ProblemKind::settings, authority,
                    "linked peers have another access.authority than this one: set it to " +
                        to_text(*authority) + ", or correct it there"});
+  // Without a key, a peer that only dials still finds an open overlay.
+  if (settings_.discovery_lacks_key && !network_.has_met_a_node())
+    out.push_back({ProblemKind::settings, {}, std::string{discovery_needs_key}});
   wire::AddressList refusing;
   for (const auto& [address, failure] : network_.dial_failures())
     if (failure.refusals >= refusals_reported && now - failure.at < refusal_lasts && !refusing.full() &&
