@@ -145,6 +145,7 @@ void Observers::tick(Time now, bool is_closing) {
   node_log_.tick(now);
   reporter_.tick(now);
   std::ignore = names();
+  loads_.tick(now);
   if (changes_) changes_->tick(now);
   common_.timings.stored.trim(now);
   common_.timings.ordered.trim(now);

@@ -15,7 +15,26 @@ constexpr std::size_t link_topics_max = 3, delayed_subscribers_max = 2048;
 
 std::uint64_t whole(double rate) { return static_cast<std::uint64_t>(std::llround(rate)); }
 
+bool receives_slowly(const LinkInfo& link) {
+  return link.relays == 0 && link.transfer.is_receiving && link.peer_congested;
+}
+
 }  // namespace
+
+void LoadReporter::tick(Time now) {
+  if (now < next_sample_) return;
+  next_sample_ = now + std::chrono::milliseconds{500};
+  for (auto& [peer, samples] : samples_) {
+    samples.sending <<= 1;
+    samples.receiving <<= 1;
+  }
+  std::erase_if(samples_,
+                [](const auto& entry) { return (entry.second.sending | entry.second.receiving).none(); });
+  for (const LinkInfo& link : core_.links().all()) {
+    if (is_saturated(now, link)) samples_[link.peer].sending.set(0);
+    if (receives_slowly(link)) samples_[link.peer].receiving.set(0);
+  }
+}
 
 const Link* LoadReporter::link_of(const LinkInfo& link) const {
   return link.relays > 0 ? core_.relayed_link(link.id) : network_.link_to(link);
@@ -23,7 +42,8 @@ const Link* LoadReporter::link_of(const LinkInfo& link) const {
 
 // Publishers wait for a full link, so its backlog can stay small. The time that it needs is what counts.
 bool LoadReporter::is_saturated(Time now, const LinkInfo& link) const {
-  constexpr std::size_t backlog_least = 16 << 10;
+  // The relay holds a part of the backlog of a relayed link.
+  const std::size_t backlog_least = link.relays > 0 ? 4 << 10 : 16 << 10;
   constexpr double drain_seconds_least = 0.25;
   if (link.transfer.is_delayed) return true;
   const Link* end = link.backlog >= backlog_least ? link_of(link) : nullptr;
@@ -36,13 +56,14 @@ bool LoadReporter::is_saturated(Time now, const LinkInfo& link) const {
 }
 
 report::LinkLoad LoadReporter::describe(Time now, const LinkInfo& link) const {
+  const auto sampled = samples_.find(link.peer);
+  const Samples recent = sampled == samples_.end() ? Samples{} : sampled->second;
   report::LinkLoad load{.peer = link.peer,
                         .rtt_us = static_cast<std::uint64_t>(link.rtt.count()),
                         .backlog = link.backlog,
-                        .is_saturated = is_saturated(now, link),
+                        .is_saturated = is_saturated(now, link) || recent.sending.count() > 1,
                         .relays = core_.relays_of(link.id)};
-  load.receives_slowly =
-      !load.is_saturated && link.relays == 0 && link.transfer.is_receiving && link.peer_congested;
+  load.receives_slowly = !load.is_saturated && (receives_slowly(link) || recent.receiving.count() > 1);
   const Link* end = link_of(link);
   if (!end) return load;
   load.sent_per_s = whole(end->load().sent_per_second(now));
