@@ -70,6 +70,33 @@ class Verdicts(LabTest):
         self.need(found, "a", "orders where total < 7", "before_start", "after the event was published")
         self.need(found, "a", "durable night", "waiting", "not running")
 
+    def test_an_event_that_a_subscription_has_skipped_is_not_consumed(self):
+        a, b = nodes = self.lab.cluster(names="ab")
+        create_topic(nodes, "state", "--durability", "disk")
+        kept, replaced, _ = (publish(a, "state", text, "-k", key) for text, key in ("1x", "2y", "3y"))
+        sub = b.sub("state", "--from", "last")
+        sub.need(lambda: payloads(sub) == ["1", "3"], "the last event of each key")
+        self.need(verdicts(a, "state", kept), "b", "state", "consumed")
+        self.need(verdicts(a, "state", replaced), "b", "state", "filtered", "a later event of its key")
+
+    def test_a_target_explains_the_peers_that_never_saw_the_event(self):
+        a, b, c = self.lab.cluster(disk=False)
+        named, _ = b.sub("news"), c.sub("news")
+        event = publish(a, "news", "x", "--to", "b", "--wait-subs", "2")
+        named.need(lambda: payloads(named), "the event")
+        found = verdicts(a, "news", event)
+        self.need(found, "b", "news", "consumed")
+        self.need(found, "c", "news", "filtered", "target names other peers")
+
+    def test_a_stopped_cursor_waits_only_for_the_events_after_it(self):
+        a = self.lab.node("a", disk=True)
+        create_topic([a], "orders", "--durability", "disk", "--order", "total")
+        read = publish(a, "orders", "read")
+        a.run("sub", "orders", "--durable", "night", "--from", "begin", "--exit-at-end").ok()
+        unread = publish(a, "orders", "unread")
+        self.need(verdicts(a, "orders", unread), "a", "durable night", "waiting", "not running")
+        self.need(verdicts(a, "orders", read), "a", "durable night", "unknown", "past the event")
+
     def test_an_event_waits_for_a_quorum(self):
         a, b, c = nodes = self.lab.cluster()
         await_admission(nodes)

@@ -13,6 +13,7 @@ from delivery import NetworkTest, main
 from harness import Proxy, as_lines, create_topic, payloads, until
 
 PLAIN = ("--set", "node.storage=false")
+NARROW = "root tbf rate 128kbit burst 4kb latency 300ms"
 
 
 def at(site):
@@ -21,6 +22,13 @@ def at(site):
 
 def names(peers):
     return [peer["name"] for peer in peers]
+
+
+def throttle(segment, node):
+    """Narrows the way from the segment to the node, and returns the name of that device."""
+    device = f"p{node.machine.holder.pid}e0"
+    segment.sh(f"tc qdisc replace dev {device} {NARROW}")
+    return device
 
 
 class Sites(NetworkTest):
@@ -86,8 +94,7 @@ class Sites(NetworkTest):
     def which_link_is_the_bottleneck(self):
         create_topic(self.city, "camera", "--durability", "disk")
         sub = self.port.sub("camera")
-        device = f"p{self.port.machine.holder.pid}e0"
-        self.wan.sh(f"tc qdisc replace dev {device} root tbf rate 128kbit burst 4kb latency 300ms")
+        device = throttle(self.wan, self.port)
         self.city[1].run("pub", "camera", "--lines", stdin=as_lines(f"{n:<1000}" for n in range(2000))).ok()
         last = self.city[1].run("pub", "camera", "last", "--json").ok().objects()[-1]["id"]
         problem = until(lambda: self.health("problems", "link_saturated"), "health names the link")[0]
@@ -147,6 +154,35 @@ class Sites(NetworkTest):
                     r"down +.*mill-gate.*unreachable from city-1", r"started +city-1"):
             self.assertRegex(changed.text, row)
         self.look("topology?all=1", "#timeline", "Link saturated", "mill-gate")
+
+    def flood(self, publisher, subscriber, narrow):
+        """Calls `narrow` once the subscriber gets events, and then publishes more than the narrow link carries."""
+        sub = subscriber.sub("camera")
+        publisher.run("pub", "camera", "first", "--wait-subs", "1").ok()
+        sub.need(sub.lines, "the first event")
+        narrow()
+        publisher.spawn("pub", "camera", "--lines", "--rate", "100", "-W", "200s",
+                        stdin=as_lines(f"{n:<1000}" for n in range(9000)))
+
+    def await_saturation(self, link, subscriber):
+        pattern = f"{link}.*delays the subscribers at {subscriber}"
+        until(lambda: any(re.search(pattern, problem["detail"]) for problem in self.health("problems", "link_saturated")),
+              "health names the link")
+
+    def test_a_full_link_behind_a_relay(self):
+        self.flood(self.first, self.mill[0], lambda: throttle(self.mill_lan, self.mill[0]))
+        self.await_saturation("-> mill-1", "mill-1")
+
+    def test_the_full_uplink_of_a_leaf(self):
+        leaf = self.net.machine("cam", self.wan).node("--leaf", join=[self.city[2]])
+        self.flood(leaf, self.city[1], lambda: leaf.machine.sh(f"tc qdisc replace dev eth0 {NARROW}"))
+        self.await_saturation(r"cam -> city-\d", "city-2")
+
+    def test_a_gateway_behind_a_full_link_may_not_stop(self):
+        self.await_nodes(6)
+        self.flood(self.first, self.mill[0], lambda: throttle(self.wan, self.gate))
+        self.await_saturation("-> mill-", "mill-1")
+        self.need_exit(self.first.run("nodes", "check", "mill-gate"), 3, "only connection to mill-1, mill-2")
 
     def test_a_second_gateway_ends_the_risk(self):
         self.net.machine("mill-gate-2", self.wan, self.mill_lan).node(*at("mill"), *PLAIN, join=[self.gate])
