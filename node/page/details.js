@@ -62,12 +62,13 @@ function topicLinks(names) {
 /** @param {string} id @returns {View} */
 export function nodeView(id) {
   const top = element("div"), about = element("section", "card"), gateways = element("div");
-  /** @type {PagedTable<NodeLink>} */
-  const links = new PagedTable([
+  /** @type {Column<NodeLink>[]} */
+  const linkColumns = [
     { head: "Node", cell: nodeLink, value: (other) => other.name },
     textColumn("Link", (other) => (other.relayed ? "relayed" : "direct")),
     ...loadColumns,
-  ], "No links are known.");
+  ];
+  const links = new PagedTable(linkColumns, "No links are known.");
   /** @type {PagedTable<Named>} */
   const leaves = new PagedTable([textColumn("Leaf", (leaf) => leaf.name), textColumn("Id", (leaf) => leaf.id, true)], "");
   const outbox = element("div"), leavesCard = element("div", "", card("Leaves", leaves.root));

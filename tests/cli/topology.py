@@ -92,7 +92,7 @@ class Verdicts(LabTest):
         a = self.lab.node("a", disk=True)
         create_topic([a], "orders", "--durability", "disk", "--order", "total")
         read = publish(a, "orders", "read")
-        a.run("sub", "orders", "--durable", "night", "--from", "begin", "--exit-at-end").ok()
+        a.run("sub", "orders", "--durable", "night", "--from", "beginning", "--exit-at-end").ok()
         unread = publish(a, "orders", "unread")
         self.need(verdicts(a, "orders", unread), "a", "durable night", "waiting", "not running")
         self.need(verdicts(a, "orders", read), "a", "durable night", "unknown", "past the event")
@@ -206,7 +206,8 @@ class Timeline(LabTest):
         a, b, c = self.lab.cluster(disk=False)
         pathlib.Path(self.lab.path("before")).write_text(a.run("topo", "json").ok().text)
         c.stop()
-        after = until(lambda: [d for d in a.run("topo", "json").objects() if c.id not in json.dumps(d["peers"])], "a gap")
+        after = until(lambda: [d for d in a.run("topo", "json").objects() if c.id not in json.dumps(d["peers"])],
+                      "a gap")
         pathlib.Path(self.lab.path("after")).write_text(json.dumps(after[0]))
         lines = self.lab.run("topo", "diff", "before", "after").text.splitlines()
         self.assertEqual(lines[0], f"- peer c  {c.id[:12]}")

@@ -166,7 +166,7 @@ class Sites(NetworkTest):
 
     def await_saturation(self, link, subscriber):
         pattern = f"{link}.*delays the subscribers at {subscriber}"
-        until(lambda: any(re.search(pattern, problem["detail"]) for problem in self.health("problems", "link_saturated")),
+        until(lambda: any(re.search(pattern, each["detail"]) for each in self.health("problems", "link_saturated")),
               "health names the link")
 
     def test_a_full_link_behind_a_relay(self):
