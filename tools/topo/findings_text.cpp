@@ -111,7 +111,7 @@ std::string load_words(const Findings& findings, const GraphNames& names, const 
   if (found == findings.loads.end()) return {};
   const ReportedLoad& load = found->second;
   const bool is_sender = load.from == from;
-  std::string words = "  " + rate_of(is_sender ? load.sent : load.received) + " out, " +
+  std::string words = rate_of(is_sender ? load.sent : load.received) + " out, " +
                       rate_of(is_sender ? load.received : load.sent) + " in";
   if (load.rtt_us > 0) words += ", " + round_trip_text(Duration{load.rtt_us});
   if (!load.relays.empty()) words += ", through " + join_texts(load.relays, ", ", std::cref(names));

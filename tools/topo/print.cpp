@@ -3,6 +3,7 @@
 
 #include "node/util/json.hpp"
 #include "node/util/printable.hpp"
+#include "node/util/table.hpp"
 #include "tools/topo/findings_text.hpp"
 
 #include <cstdio>
@@ -192,13 +193,14 @@ std::string show_text(const Graph& graph, bool json) {
   std::string text;
   for (const auto& [id, peer] : graph.peers) {
     Json around = Json::array();
-    std::string words;
+    TableRows rows;
     for (const auto& [other, link] : links_of[id]) {
       around.push_back(
           Json{{"peer", other}, {"roles", roles(link)}, {"relayed", link.relayed}, {"rtt_us", link.rtt_us}});
       around.back().update(load_keys(graph.findings, id, other));
-      words += "    " + name_of(other, graph.peers.at(other)) + "  " + roles(link) +
-               (link.relayed ? " (relayed)" : "") + load_words(graph.findings, names, id, other) + '\n';
+      rows.push_back({"  ", name_of(other, graph.peers.at(other)),
+                      roles(link) + (link.relayed ? " (relayed)" : ""),
+                      load_words(graph.findings, names, id, other)});
     }
     if (json) {
       text += line_of(Json{{"t", "peer"},
@@ -213,7 +215,7 @@ std::string show_text(const Graph& graph, bool json) {
     text += name_of(id, peer) + "  " + short_id(id) + "  ";
     text += peer.addresses.empty() ? "-" : printable(peer.addresses.front());
     text += peer.answered ? "  " + std::to_string(peer.topics) + " topics\n" : "  (did not answer)\n";
-    text += words;
+    text += table(std::move(rows));
   }
   for (const NamedId& node : json ? std::vector<NamedId>{} : graph.findings.silent)
     if (!graph.peers.contains(node.id))
