@@ -34,6 +34,17 @@ jobs, events = peer.queue("jobs", prefetch=3), peer.subscribe("log", durable="d"
 jobs.get().ack()
 print(events.get().text, events.get().text)
 """
+FORKED_IN_C = """
+import ctypes, os, signal, time, boato
+inherited = boato.connect()
+time.sleep(0.5)  # no other thread may want the interpreter's lock at the fork
+if ctypes.PyDLL(None).fork() == 0:
+    signal.alarm(30)
+    print(boato.connect().topic("log", order="total").publish("child"), flush=True)
+    os._exit(0)
+os.wait()
+print(inherited.topic("log").publish("parent"))
+"""
 
 
 class Guest(LabTest):
@@ -103,6 +114,10 @@ class Guest(LabTest):
         self.assertEqual(self.output("import boato; peer = boato.connect(); "
                                      "print(peer.queue('jobs').get(60).tries, "
                                      "peer.subscribe('log', durable='d').get(60).text)"), "1 b\n")
+
+    @unittest.skipIf(SANITIZED, "another thread may hold a lock of the sanitizer at the fork")
+    def test_a_child_that_is_forked_without_the_hooks_of_python_connects(self) -> None:
+        self.assertEqual(self.output(FORKED_IN_C), "1\n2\n")
 
 
 if __name__ == "__main__":

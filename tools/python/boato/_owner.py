@@ -25,6 +25,7 @@ from collections import deque
 from typing import Any, Callable, TypeVar
 
 from ._errors import Error, log, thread_error
+from ._sockets import close_inherited
 from ._steps import Call, Channel, Process, Steps, Taken, deadline_in, require_own, seconds_until
 
 T = TypeVar("T")
@@ -235,6 +236,9 @@ _owners: dict[int, Owner] = {}
 
 
 def _owner() -> Owner:
+    if Process.current != os.getpid():  # a host such as uWSGI forks without running Python's hooks
+        Process.current = os.getpid()
+        close_inherited()
     try:
         owner = _owners.get(Process.current) or _owners.setdefault(Process.current, Owner())
         if not owner.thread:

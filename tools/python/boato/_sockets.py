@@ -22,10 +22,10 @@ def private_socket(create: Callable[[], socket.socket]) -> socket.socket:
             _creating.release()
 
 
-def _close_in_child() -> None:
+def close_inherited() -> None:
     for link in list(_sockets):
         link.close()
 
 
 os.register_at_fork(before=_creating.acquire, after_in_parent=_creating.release, after_in_child=_creating.release)
-os.register_at_fork(after_in_child=_close_in_child)
+os.register_at_fork(after_in_child=close_inherited)
