@@ -45,6 +45,13 @@ if ctypes.PyDLL(None).fork() == 0:
 os.wait()
 print(inherited.topic("log").publish("parent"))
 """
+FROZEN = """
+import signal, time, boato
+signal.alarm(60)
+time.monotonic = lambda: 1000.0
+with boato.Peer({join!r}, timeout=60) as peer:
+    print(peer.topic("log", order="total").publish("a"))
+"""
 
 
 class Guest(LabTest):
@@ -118,6 +125,9 @@ class Guest(LabTest):
     @unittest.skipIf(SANITIZED, "another thread may hold a lock of the sanitizer at the fork")
     def test_a_child_that_is_forked_without_the_hooks_of_python_connects(self) -> None:
         self.assertEqual(self.output(FORKED_IN_C), "1\n2\n")
+
+    def test_a_peer_joins_and_closes_while_a_test_has_frozen_the_time(self) -> None:
+        self.assertEqual(self.output(FROZEN.format(join=self.node.address)), "1\n")
 
 
 if __name__ == "__main__":

@@ -42,8 +42,13 @@ def when_dropped(owner: object, release: Callable[[], object]) -> None:
     weakref.finalize(owner, release).atexit = False
 
 
+def _now() -> float:
+    """An application's tests may freeze time.monotonic(), and a pause would then never end."""
+    return time.clock_gettime(time.CLOCK_MONOTONIC)
+
+
 def deadline_in(seconds: float | None) -> float:
-    return math.inf if seconds is None else time.monotonic() + seconds
+    return math.inf if seconds is None else _now() + seconds
 
 
 def microseconds(seconds: float) -> int:
@@ -51,7 +56,7 @@ def microseconds(seconds: float) -> int:
 
 
 def seconds_until(deadline: float) -> float:
-    return max(deadline - time.monotonic(), 0)
+    return max(deadline - _now(), 0)
 
 
 class Taken(ABC):
