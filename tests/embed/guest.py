@@ -52,6 +52,28 @@ time.monotonic = lambda: 1000.0
 with boato.Peer({join!r}, timeout=60) as peer:
     print(peer.topic("log", order="total").publish("a"))
 """
+WITHOUT_EPOLL = """
+import select, boato
+del select.epoll
+with boato.connect() as peer:
+    print(peer.topic("log", order="total").publish("a"))
+"""
+GREENLETS = """
+from gevent import monkey
+monkey.patch_all()
+import os, signal, time, gevent, boato
+signal.alarm(60)
+with boato.connect() as peer, peer.subscribe("news") as news:
+    reader = gevent.spawn(lambda: [news.get().text for _ in range(50)])
+    if (child := os.fork()) == 0:
+        reader.kill()
+        time.sleep(60)
+        os._exit(0)
+    for number in range(50):
+        peer.topic("news").publish(str(number))
+    print(len(reader.get()), len(signal.pthread_sigmask(signal.SIG_BLOCK, [])))
+    os.kill(child, signal.SIGKILL)
+"""
 
 
 class Guest(LabTest):
@@ -128,6 +150,14 @@ class Guest(LabTest):
 
     def test_a_peer_joins_and_closes_while_a_test_has_frozen_the_time(self) -> None:
         self.assertEqual(self.output(FROZEN.format(join=self.node.address)), "1\n")
+
+    def test_a_client_needs_no_epoll(self) -> None:
+        self.assertEqual(self.output(WITHOUT_EPOLL), "1\n")
+
+    def test_greenlets_share_a_client_and_keep_their_signals(self) -> None:
+        if subprocess.run(["/usr/bin/python3", "-c", "import gevent"], capture_output=True).returncode:
+            self.skipTest("python3-gevent is missing")
+        self.assertEqual(self.output(GREENLETS), "50 0\n")
 
 
 if __name__ == "__main__":

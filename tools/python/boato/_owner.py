@@ -77,7 +77,9 @@ class Owner:
         self.running: Job | None = None
         self.background: set[Job] = set()
         self.tasks: deque[Callable[[], object]] = deque()
-        self._poller = select.epoll()
+        # gevent removes epoll, and its poll lets other greenlets run. The two have the same events.
+        self._poller: Any = select.epoll() if hasattr(select, "epoll") else select.poll()
+        self._ticks_per_second = 1 if hasattr(select, "epoll") else 1000
         self._rings, self._bell = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
         self._poller.register(self._rings, select.EPOLLIN)
         self._polled: dict[int, tuple[Channel, int]] = {}  # with its events
@@ -97,18 +99,23 @@ class Owner:
         except BlockingIOError:
             pass  # it has rung often enough
 
-    def serve(self) -> None:
+    def serve(self, starter: int) -> None:
+        """Under gevent this is a greenlet: it shares the signal mask of `starter`, and lives on in a forked child."""
         if not self._claim.acquire(blocking=False):  # several callers may have started a thread
             return
-        signal.pthread_sigmask(signal.SIG_BLOCK, _BLOCKED)
+        if _thread.get_native_id() != starter:
+            signal.pthread_sigmask(signal.SIG_BLOCK, _BLOCKED)
         self.thread = _thread.get_ident()
-        while True:
+        while self.pid == Process.current:
             self.turn()
 
     def turn(self, seconds_max: float = 3600) -> None:
         self._update_poller()
         seconds = 0 if self.tasks else seconds_until(self._deadlines[0][0]) if self._deadlines else seconds_max
-        for descriptor, _ in self._poller.poll(min(seconds, seconds_max), 64):
+        ready = self._poller.poll(min(seconds, seconds_max) * self._ticks_per_second)
+        if self.pid != Process.current:
+            return
+        for descriptor, _ in ready:
             if descriptor in self._polled:
                 self._pump(self._polled[descriptor][0])
             elif descriptor == self._rings:
@@ -242,7 +249,8 @@ def _owner() -> Owner:
     try:
         owner = _owners.get(Process.current) or _owners.setdefault(Process.current, Owner())
         if not owner.thread:
-            _thread.start_new_thread(owner.serve, ())  # Thread.start() is not safe against a handler's exception
+            # Thread.start() is not safe against a handler's exception.
+            _thread.start_new_thread(owner.serve, (_thread.get_native_id(),))
     except OSError as error:
         raise _in_words(error) from None
     except RuntimeError as error:
