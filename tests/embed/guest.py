@@ -74,6 +74,29 @@ with boato.connect() as peer, peer.subscribe("news") as news:
     print(len(reader.get()), len(signal.pthread_sigmask(signal.SIG_BLOCK, [])))
     os.kill(child, signal.SIGKILL)
 """
+SELECTOR = """
+import contextlib, select, time, boato
+peer = boato.connect()
+log = peer.topic("log", order="total", durability="disk")
+events = peer.subscribe("log", durable="d")
+descriptor = events.fileno()
+def is_readable(seconds):
+    return bool(select.select([descriptor], [], [], seconds)[0])
+def drain():
+    with contextlib.suppress(boato.Timeout):
+        while True:
+            print(events.get(0).text)
+log.publish("a")
+print(events.get(60).text)
+events.commit()
+drain()
+log.publish("b")
+assert is_readable(60)
+time.sleep(0.2)
+events.commit()  # its answer is behind the event
+print(is_readable(0))
+drain()
+"""
 
 
 class Guest(LabTest):
@@ -158,6 +181,9 @@ class Guest(LabTest):
         if subprocess.run(["/usr/bin/python3", "-c", "import gevent"], capture_output=True).returncode:
             self.skipTest("python3-gevent is missing")
         self.assertEqual(self.output(GREENLETS), "50 0\n")
+
+    def test_a_descriptor_shows_the_events_that_were_read_for_another_call(self) -> None:
+        self.assertEqual(self.output(SELECTOR), "a\nTrue\nb\n")
 
 
 if __name__ == "__main__":

@@ -108,6 +108,7 @@ class Connection(Channel):
         self._batches: dict[int, OnOutcome] = {}
         self._greeting: Call | None = None
         self.on_events: Callable[[list[Event]], None] | None = None
+        self.after_read: Callable[[], None] | None = None
         self.failure: Error | None = None
 
     def greet(self) -> Call:
@@ -215,6 +216,8 @@ class Connection(Channel):
                 self._on_frame(answer)
             else:
                 self._on_answer(json.loads(answer.decode()))
+        if self.after_read:
+            self.after_read()
         return True
 
     def _answer_size(self) -> int:
@@ -262,6 +265,6 @@ class Connection(Channel):
         with contextlib.suppress(OSError):
             self._socket.shutdown(socket.SHUT_RDWR)
         self._listeners.clear()
-        self.on_events = None
+        self.on_events = self.after_read = None
         self.wake_watchers()
         super().fail(self.failure)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 import contextlib
+import functools
 import logging
+import os
 import select
 from abc import abstractmethod
 from collections import deque
-from typing import Callable, Sequence, TypeVar
+from typing import Callable, Sequence, Sized, TypeVar
 
 from . import _operations as ops
 from ._connection import Connection, Json
@@ -17,10 +19,37 @@ from ._items import event_of, gap_of
 from ._messages import Event, Gap, Item, Message, Payload, Status, checked_text
 from ._node import PROBE_SECONDS, RETRY_SECONDS, Node
 from ._owner import report, run, start, step
-from ._steps import Call, Process, Steps, at_once, deadline_in
+from ._steps import Call, Process, Steps, at_once, deadline_in, when_dropped
 
 T = TypeVar("T")
 BUFFERED_ITEMS_MAX = 1000
+
+
+class Readiness:
+    """A descriptor that is readable with the connection, and after a read for another call has brought items."""
+
+    def __init__(self, arrived: Sized, connection: Connection) -> None:
+        self._arrived, self.poller = arrived, select.epoll()
+        self._rings, self._bell = ends = os.pipe2(os.O_CLOEXEC | os.O_NONBLOCK)
+        for end in ends:
+            when_dropped(self, functools.partial(os.close, end))
+        self._has_rung = False
+        self.poller.register(self._rings, select.EPOLLIN)
+        self.watch(connection)
+
+    def watch(self, connection: Connection) -> None:
+        self.poller.register(connection.fileno(), select.EPOLLIN)
+        connection.after_read = self._ring
+
+    def _ring(self) -> None:
+        if self._arrived and not self._has_rung:
+            self._has_rung = True
+            os.write(self._bell, b"!")
+
+    def silence(self) -> None:
+        if self._has_rung:
+            self._has_rung = False
+            os.read(self._rings, 1)
 
 
 class Source(ops.Source[T]):
@@ -33,7 +62,7 @@ class Source(ops.Source[T]):
         super().__init__()
         self.node, self.request = node, request
         self._is_opening = self._has_connection = False
-        self._readable: select.epoll | None = None
+        self._readable: Readiness | None = None
 
     @abstractmethod
     def _listen(self, connection: Connection) -> Callable[[Json], None]:
@@ -59,8 +88,8 @@ class Source(ops.Source[T]):
         # An endless request must not keep the connection being read: the node's buffer is the backpressure.
         connection.endless.add(stream)
         if self._readable:
-            self._readable.unregister(self.connection.fileno())
-            self._readable.register(connection.fileno(), select.EPOLLIN)
+            self._readable.poller.unregister(self.connection.fileno())
+            self._readable.watch(connection)
         if self._has_connection:
             self.connection.close()
         self.connection, self.stream, self._has_connection = connection, stream, True
@@ -88,12 +117,13 @@ class Source(ops.Source[T]):
     def fileno(self) -> int:
         """It stays the same when the connection is replaced."""
         if not self._readable:
-            self._readable = select.epoll()
-            self._readable.register(self.channel().fileno(), select.EPOLLIN)
-        return self._readable.fileno()
+            self._readable = Readiness(self.arrived, self.channel())
+        return self._readable.poller.fileno()
 
     def _fill(self) -> None:
         self.channel().pump()
+        if self._readable:
+            self._readable.silence()
         if not self.arrived and self.stream.done:
             error = self.stream.error or Error("closed", "the subscription has ended")
             raise error_of(error.code, str(error))
