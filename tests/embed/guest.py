@@ -97,6 +97,18 @@ events.commit()  # its answer is behind the event
 print(is_readable(0))
 drain()
 """
+REOPENER = """
+import boato
+for _ in range(2):
+    with boato.Peer(data_dir="program") as peer:
+        events, responder, status = peer.subscribe("news/#"), peer.respond("time"), peer.admin.status()
+for call in peer.admin.status, lambda: peer.topic("news"), lambda: peer.respond("time"), events.get:
+    try:
+        while True:
+            call()
+    except boato.Error as error:
+        print(error.code)
+"""
 
 
 class Guest(LabTest):
@@ -184,6 +196,9 @@ class Guest(LabTest):
 
     def test_a_descriptor_shows_the_events_that_were_read_for_another_call(self) -> None:
         self.assertEqual(self.output(SELECTOR), "a\nTrue\nb\n")
+
+    def test_a_closed_peer_frees_its_data_folder(self) -> None:
+        self.assertEqual(self.output(REOPENER), "closed\n" * 4)
 
 
 if __name__ == "__main__":

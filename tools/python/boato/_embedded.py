@@ -16,7 +16,7 @@ from . import _operations as ops
 from . import _remote, _sender
 from ._admin import Json
 from ._cursor import Cursor
-from ._errors import Error, Timeout
+from ._errors import Error, Timeout, error_of
 from ._library import (CMessage, Handle, MessageStruct, c_options, c_text, functions, last_error, make, milliseconds,
                        read_event, read_items)
 from ._messages import Attributes, Event, Item, Message, Payload
@@ -437,6 +437,10 @@ class Peer(ops.Peer):
                 yield from steps
             except Error as error:
                 failure = error
-        yield functools.partial(self._handle.call, "peer_close", milliseconds(timeout))
+        try:
+            yield functools.partial(self._handle.call, "peer_close", milliseconds(timeout))
+        except Error as error:
+            failure = error_of(error.code, str(error))
+        self._handle.free()  # the data folder is locked until then
         if failure:
             raise failure

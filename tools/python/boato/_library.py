@@ -133,13 +133,23 @@ class Handle:
         if self._pid == process.current:
             self._free(self._as_parameter_)
 
-    def call(self, function: str, *arguments: Any) -> None:
+    def free(self) -> None:
+        """Only for a handle that no other thread uses."""
+        pointer, self._as_parameter_ = self._as_parameter_, None
+        self._free(pointer)
+
+    def _require_usable(self) -> None:
         require_own(self._pid)
+        if not self._as_parameter_:
+            raise Error("closed", "the peer is closed")
+
+    def call(self, function: str, *arguments: Any) -> None:
+        self._require_usable()
         if code := functions[function](self, *arguments):
             raise last_error(code)
 
     def make(self, kind: str, function: str, *arguments: Any) -> Handle:
-        require_own(self._pid)
+        self._require_usable()
         return make(kind, function, self, *arguments)
 
     def try_publish(self, payload: bytes) -> Handle | None:
