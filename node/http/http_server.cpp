@@ -182,10 +182,10 @@ Result<std::unique_ptr<HttpServer>> HttpServer::start(const Config& config, std:
   server->listener_ =
       FileHandle{::socket(found->storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, IPPROTO_TCP)};
   server->stop_ = FileHandle{::eventfd(0, EFD_CLOEXEC)};
+  if (!server->listener_ || !server->stop_) return system_fault("cannot serve HTTP on " + whole);
   const int on = 1;
   ::setsockopt(server->listener_.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (!server->listener_ || !server->stop_ ||
-      ::bind(server->listener_.get(), found->get(), found->size) != 0 ||
+  if (::bind(server->listener_.get(), found->get(), found->size) != 0 ||
       ::listen(server->listener_.get(), http_clients_max) != 0) {
     Error error = system_fault("cannot serve HTTP on " + whole);
     error.detail += "; choose another address for " + std::string{key};

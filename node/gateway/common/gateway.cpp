@@ -73,10 +73,10 @@ Result<void> Gateway::listen(const std::string& key) {
   if (uses_tls(key) && !shared_.tls)
     return refuse("TLS needs gateway.tls_cert_file and gateway.tls_key_file");
   FileHandle socket{::socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)};
+  if (!socket) return system_fault(setting);
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (!socket || ::bind(socket.get(), address->ai_addr, address->ai_addrlen) != 0)
-    return system_fault(setting);
+  if (::bind(socket.get(), address->ai_addr, address->ai_addrlen) != 0) return system_fault(setting);
   const std::string bound = socket_address(socket.get(), false);
   if (!bound.starts_with("127.") && !bound.starts_with("[::1]") && !settings_.flag("gateway.open")) {
     if (!shared_.credentials.needs_login() && !(uses_tls(key) && requires_certificate(settings_)))
