@@ -46,6 +46,18 @@ class Store(store_lab.StoreTest):
         os.mkdir(self.lab.path("volume"), 0o700)
         node.ready()
 
+    def test_a_start_waits_for_a_volume_above_its_folder_or_its_key(self) -> None:
+        os.symlink(self.lab.path("volume"), self.lab.path("link"))
+        nodes = [self.lab.node("a", "--data-dir", "link/a", wait=False),
+                 self.lab.node("b", "--set", "network.key_file=link/key", wait=False)]
+        for node in nodes:
+            node.need(lambda node=node: "is a link to a missing folder" in node.err(), "the warning")
+        os.mkdir(self.lab.path("prepared"), 0o700)
+        self.lab.run("key", "new", "prepared/key").ok()
+        os.rename(self.lab.path("prepared"), self.lab.path("volume"))
+        for node in nodes:
+            node.ready()
+
     def test_a_start_waits_for_a_lock_of_another_process(self) -> None:
         self.started()
         self.node.stop()

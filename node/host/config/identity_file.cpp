@@ -20,6 +20,7 @@
 #include <cerrno>
 #include <charconv>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <system_error>
 
@@ -50,10 +51,22 @@ bool is_mounted_secret(int fd) {
   return (file.stx_mask & STATX_MNT_ID) == 0 || file.stx_mnt_id != root.stx_mnt_id;
 }
 
+// A path that leads through a link to nothing is on a volume that may still be mounted.
+Error path_fault(const std::string& path, const std::string& what) {
+  Error fault = system_fault(what);
+  std::error_code ignored;
+  for (std::filesystem::path part = path; cause_of(fault) == ENOENT && part.has_relative_path();
+       part = part.parent_path())
+    if (std::filesystem::is_symlink(part, ignored) && !std::filesystem::exists(part, ignored))
+      return caused_by(
+          ENODEV, {Errc::bad_config, what + ": " + part.string() + " is a link to a missing folder or file"});
+  return fault;
+}
+
 Result<std::string> read_secret(const std::string& path, const char* what,
                                 KeyReaders readers = KeyReaders::owner) {
   const File file{::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK)};
-  if (file.fd < 0) return system_fault(std::string{what} + " " + path + " cannot be read");
+  if (file.fd < 0) return path_fault(path, std::string{what} + " " + path + " cannot be read");
   struct stat info {};
   if (::fstat(file.fd, &info) != 0) return system_fault(path);
   if (!S_ISREG(info.st_mode)) return Error{Errc::bad_config, path + " is not a file"};
@@ -114,15 +127,12 @@ Result<void> replace_file(const std::string& path, std::string_view text) {
 }
 
 Result<DataFolder> DataFolder::open(const std::string& path) {
-  if (!make_folder(path)) return system_fault("the data folder " + path + " cannot be created");
+  if (!make_folder(path)) return path_fault(path, "the data folder " + path + " cannot be created");
   DataFolder result;
   result.path_ = path;
   const std::string lock = path + "/lock";
   result.lock_ = open_private([&] { return ::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600); });
-  if (result.lock_ < 0 && errno == ENOENT)
-    return caused_by(ENODEV,
-                     {Errc::bad_config, "the data folder " + path + " is a link to a missing folder"});
-  if (result.lock_ < 0) return system_fault(lock + " cannot be opened");
+  if (result.lock_ < 0) return path_fault(lock, lock + " cannot be opened");
   if (::flock(result.lock_, LOCK_EX | LOCK_NB) != 0)
     return caused_by(EWOULDBLOCK, {Errc::bad_config,
                                    "the data folder " + path +
