@@ -90,7 +90,7 @@ class Lifecycle(LabTest):
 
     def test_a_node_that_declares_a_disk_topic_waits_for_its_seed(self):
         seed = self.lab.address()
-        other = self.lab.node("other", "--data-dir", "other", join=seed)
+        other = self.lab.node("other", "--data-dir", "other", join=seed, wait=False)
         node = self.lab.node("node", "--data-dir", "node", "--set", "topics.t.durability=disk", "--join", seed,
                              join=other)
         self.lab.node("seed", "--data-dir", "seed", listen=seed)
