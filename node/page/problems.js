@@ -9,7 +9,7 @@ function problemItem(problem, now, isRisk) {
   const subjects = listed(problem.subjects.map(({ type, key, name }) =>
     (type === "link" ? element("a", { href: address("topology", "", { node: key.split(" ")[0] }) }, name) : link(type, key, name))));
   const age = now - problem.since_us;
-  return element("li", { class: `problem ${problem.severity}`, "data-kind": problem.kind },
+  return element("li", { class: `${isRisk ? "risk" : "problem"} ${problem.severity}`, "data-kind": problem.kind },
     element("div", "headline", badge(isRisk ? "risk" : problem.severity, problem.severity),
       element("strong", "", `${problem.title}: `, subjects),
       !isRisk && element("span", "faint", age < 1e6 ? "now" : `for ${duration(age)}`)),
