@@ -97,6 +97,7 @@ class NodeRun {
   void apply_log_level();
   Exit drain(Signals& signals);
   Exit cannot_start(const Error& error) const;
+  std::optional<Exit> check_config(Signals& signals);
 
   const Arguments& arguments_;
   Config config_;
@@ -124,6 +125,16 @@ Exit NodeRun::cannot_start(const Error& error) const {
     case Errc::bad_name: return Exit::usage;
     default: return exit_for(error.code);
   }
+}
+
+// A file that the configuration names may be on a volume that is mounted later.
+std::optional<Exit> NodeRun::check_config(Signals& signals) {
+  StartWait wait{"store.waiting", *log_, notifier_, signals};
+  for (auto faults = find_config_faults(config_); !faults.empty(); faults = find_config_faults(config_)) {
+    if (remedy_for(faults.front()) != Remedy::wait) return cannot_start(faults.front());
+    if (!wait.pause(std::chrono::seconds{1}, faults.front().detail + "; retrying")) return Exit::done;
+  }
+  return std::nullopt;
 }
 
 std::optional<Exit> NodeRun::await_addresses(Signals& signals) {
@@ -452,7 +463,7 @@ Exit NodeRun::drain(Signals& signals) {
 }
 
 Exit NodeRun::run(Signals& signals) {
-  if (const auto faults = find_config_faults(config_); !faults.empty()) return cannot_start(faults.front());
+  if (const auto exit = check_config(signals)) return *exit;
   if (const auto exit = await_addresses(signals)) return *exit;
   if (const auto exit = start_peer(signals)) return *exit;
   if (const auto exit = start_servers()) return *exit;
