@@ -41,7 +41,8 @@ TEST(Trace, NamesTheEventInWhichAHandlerIsStuck) {
   Topic topic = opened(peer, "t");
   std::promise<void> entered, released;
   const auto subscription = peer.subscribe("t", {}, [&](const Item& item) {
-    if (const auto* event = std::get_if<Event>(&item); !event || text(event->payload()) != "stuck") return;
+    if (const auto* event = std::get_if<Event>(&item); !event || boato::text(event->payload()) != "stuck")
+      return;
     entered.set_value();
     released.get_future().wait();
   });
