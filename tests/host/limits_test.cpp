@@ -156,7 +156,7 @@ void few_verifications(const Limited& with) {
 
 // A task that posts itself runs once in each iteration of the loop.
 void sample_reads(const PeerImpl& peer, std::vector<double>& samples, const std::atomic<bool>& sampling) {
-  for (const Metric& each : peer.host->inspector().metrics())
+  for (const Metric& each : peer.host->observers().metrics(peer.host->now()))
     if (each.name == "boato_wire_bytes_total" && each.labels.front().second == "in")
       samples.push_back(each.value);
   if (sampling) peer.common->inbox.post([&] { sample_reads(peer, samples, sampling); });
