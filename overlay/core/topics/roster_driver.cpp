@@ -132,7 +132,7 @@ void RosterDriver::join(Time now, TopicState& topic) {
 void RosterDriver::list_if_source(Time now, TopicState& topic) {
   if (!topic.role.joined() || !topic.roster().is_by_pattern() || !(topic.uses.publishes() || topic.leaves))
     return;
-  renew_own_entry(now, topic);
+  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
   on_own_entry_changed(now, topic);
   peer_.directory.offer_contact(now, topic.tag, topic.roster().own_statement(), peer_.self.flags,
                                 peer_.active_links(), peer_.fx);
@@ -233,12 +233,6 @@ std::string RosterDriver::obstacle_to_routing(const TopicState& topic) const {
   return topic.multicast.obstacle_to_routing();
 }
 
-// The roster reports no change of this peer's own entry, and leaves are not part of its broadcasts.
-void RosterDriver::renew_own_entry(Time now, TopicState& topic) {
-  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
-  if (topic.leaves && topic.leaves->changed.insert(peer_.self.id).second) peer_.sponsor_due.insert(topic.tag);
-}
-
 void RosterDriver::announce_interest(Time now, TopicState& topic) {
   topic.interest.announce();
   announce_role(now, topic);
@@ -246,7 +240,7 @@ void RosterDriver::announce_interest(Time now, TopicState& topic) {
 
 void RosterDriver::announce_role(Time now, TopicState& topic) {
   if (!topic.role.joined() || !topic.wants_events() || topic.roster().announces(own_entry(topic))) return;
-  renew_own_entry(now, topic);
+  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
   apply_roster_changes(now, topic);
   on_own_entry_changed(now, topic);
 }
@@ -263,7 +257,7 @@ void RosterDriver::announce_pending_attributes(Time now) {
   for (const auto& open : topics_.all()) {
     if (!open->role.joined() || open->is_channel()) continue;
     TopicState& topic = topics_.edit(*open);
-    renew_own_entry(now, topic);
+    topic.roster().update_entry(now, own_entry(topic), peer_.fx);
     apply_roster_changes(now, topic);
     on_own_entry_changed(now, topic);
   }
@@ -376,7 +370,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
   if (topic.uses.matched()) follow_pattern_members(now, topic, changes);
   // A member of an earlier release needs an entry for this very topic.
   if (topic.roster().is_by_pattern() && topic.members().census().before_patterns > 0) {
-    renew_own_entry(now, topic);
+    topic.roster().update_entry(now, own_entry(topic), fx);
     on_own_entry_changed(now, topic);
   }
   topic.roster().welcome_waiting(fx);

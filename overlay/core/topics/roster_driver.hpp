@@ -48,8 +48,6 @@ class RosterDriver {
                                   std::string_view added);
   // Why this peer gets every event of the topic, whatever its filter is. Empty: it does not.
   [[nodiscard]] std::string obstacle_to_routing(const TopicState& topic) const;
-  // Signs a new entry, and sends it to the members and to this peer's leaves.
-  void renew_own_entry(Time now, TopicState& topic);
   void announce_interest(Time now, TopicState& topic);
   // Signs a new entry if the present one is outdated.
   void announce_role(Time now, TopicState& topic);
