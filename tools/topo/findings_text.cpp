@@ -74,6 +74,7 @@ std::string GraphNames::operator()(const std::string& id) const {
 std::string links_text(const Graph& graph, bool json) {
   const GraphNames names{names_in(graph)};
   std::vector<const ReportedLoad*> loads;
+  loads.reserve(graph.findings.loads.size());
   for (const auto& [ends, load] : graph.findings.loads) loads.push_back(&load);
   std::ranges::stable_sort(loads, std::greater{}, [](const ReportedLoad* load) {
     return std::pair{load->saturated, std::max(load->sent, load->received)};

@@ -40,14 +40,14 @@ CarriedEvent CarriedEvent::of(std::string_view carrier, const EventId& id) {
 HandedEvents::Stream& HandedEvents::edit(std::uint64_t stream) {
   if (const auto known = recent_.find(stream); known != recent_.end()) return known->second;
   auto older = older_.extract(stream);
-  const bool has_allowance = shared_streams_.load(std::memory_order_relaxed) < shared_streams_max;
+  const bool has_allowance = shared_streams.load(std::memory_order_relaxed) < shared_streams_max;
   if (recent_.size() >= (has_allowance ? streams_most : streams_least)) {
     has_forgotten_ = has_forgotten_ || !older_.empty();
-    shared_streams_ -= older_.size();
+    shared_streams -= older_.size();
     older_ = std::exchange(recent_, {});
   }
   if (older) return recent_.insert(std::move(older)).position->second;
-  ++shared_streams_;
+  ++shared_streams;
   return recent_[stream];
 }
 
@@ -97,7 +97,7 @@ void HandedEvents::add_hole(std::vector<Hole>& holes, std::uint64_t Stream::*unl
 }
 
 void HandedEvents::clear() {
-  shared_streams_ -= recent_.size() + older_.size();
+  shared_streams -= recent_.size() + older_.size();
   recent_.clear();
   older_.clear();
   holes_.clear();

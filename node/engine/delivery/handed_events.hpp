@@ -87,7 +87,7 @@ class HandedEvents {
   Stream& edit(std::uint64_t stream);
   void add_hole(std::vector<Hole>& holes, std::uint64_t Stream::*unlisted_upto, const Hole& hole);
 
-  inline static std::atomic<std::size_t> shared_streams_{0};
+  inline static std::atomic<std::size_t> shared_streams{0};
   Streams recent_, older_;  // When `recent_` is full, it replaces `older_`.
   std::vector<Hole> holes_, skips_;
   // Gaps in a total order name sequence numbers. The next event of each stream shows what they have covered.

@@ -78,6 +78,7 @@ std::vector<std::size_t> ReachGraph::likeliest_partners(std::size_t peer, const 
                           other});
   std::ranges::sort(ranked, std::greater{});
   std::vector<std::size_t> partners;
+  partners.reserve(ranked.size());
   for (const auto& [rank, other] : ranked) partners.push_back(other);
   return partners;
 }
