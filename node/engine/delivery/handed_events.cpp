@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/engine/delivery/handed_events.hpp"
 
+#include "node/engine/delivery/gap_loss.hpp"
+
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -8,10 +10,6 @@
 
 namespace boato {
 namespace {
-
-bool withholds_events(const Gap& gap) {
-  return gap.reason != Gap::Reason::not_for_you && gap.reason != Gap::Reason::repeated;
-}
 
 bool names_stream(const Gap& gap) { return gap.stream && gap.stream->publisher != PeerId{}; }
 
@@ -69,7 +67,7 @@ void HandedEvents::add_events(const CarriedEvent& first, std::uint64_t count) {
 }
 
 void HandedEvents::add_gap(const Gap& gap) {
-  if (!withholds_events(gap)) return;
+  if (!is_loss(gap)) return;
   if (names_stream(gap)) {
     add_hole(holes_, &Stream::forgotten_upto, {first_in(gap), gap.last - gap.first + 1, gap.reason});
   } else if (gap.between) {
@@ -131,7 +129,7 @@ EventFinding HandedEvents::find(const CarriedEvent& event) const {
 }
 
 std::optional<EventFinding> HandedEvents::find_in(const Gap& gap, const CarriedEvent& event) {
-  if (!withholds_events(gap)) return std::nullopt;
+  if (!is_loss(gap)) return std::nullopt;
   if (!names_stream(gap)) return EventFinding{EventPlace::unseen, unnamed_loss_name(gap)};
   if (!event.is_among(first_in(gap), gap.last - gap.first + 1)) return std::nullopt;
   return EventFinding{EventPlace::in_gap, loss_name(gap.reason)};

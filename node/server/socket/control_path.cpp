@@ -59,7 +59,7 @@ std::vector<std::string> own_folders() {
   return {(temporary.empty() ? "/tmp" : temporary) + name, "/dev/shm" + name};
 }
 
-// Whoever owns the folder owns the sockets in it.
+// The folder's owner can replace the sockets in it, so the owner must be this user.
 Result<void> check_own_folder(const std::string& folder) {
   struct stat facts {};
   if (::lstat(folder.c_str(), &facts) != 0) return system_fault(folder);
