@@ -10,6 +10,8 @@ set(engine_sources
   engine/access/access_keeper.cpp
   engine/access/grant_watch.cpp
   engine/access/own_rights.cpp
+  engine/access/rule_files.cpp
+  engine/access/tickets.cpp
   engine/api/aiming.cpp
   engine/api/compaction.cpp
   engine/api/compactor.cpp
@@ -109,13 +111,16 @@ set(host_sources
   host/api/catalog_wait.cpp
   host/api/control_frames.cpp
   host/api/device.cpp
+  host/api/devices.cpp
   host/api/group.cpp
   host/api/history_scan.cpp
+  host/api/issuer_file.cpp
   host/api/key_value.cpp
   host/api/log_admin.cpp
   host/api/lookup.cpp
   host/api/machine.cpp
   host/api/network_state.cpp
+  host/api/path_report.cpp
   host/api/nodes.cpp
   host/api/peer.cpp
   host/api/queue.cpp
@@ -142,21 +147,36 @@ set(host_sources
   host/backup/spool.cpp
   host/backup/topic_dump.cpp
   host/backup/topic_load.cpp
+  host/base/address_range.cpp
   host/base/addresses.cpp
   host/base/delivery_thread.cpp
   host/base/durable_files.cpp
+  host/base/endpoint.cpp
   host/base/host_waker.cpp
   host/base/loop_lender.cpp
   host/base/private_descriptors.cpp
   host/base/stand_in.cpp
   host/base/transfer_files.cpp
   host/config/admission.cpp
+  host/config/fresh_key.cpp
+  host/config/http_proxy.cpp
   host/config/identity_file.cpp
+  host/config/invitation_file.cpp
   host/config/invited_peer.cpp
   host/config/key_print.cpp
+  host/config/received_keys.cpp
   host/config/secrets.cpp
   host/config/settings.cpp
   host/connectivity.cpp
+  host/devices/device_file.cpp
+  host/devices/device_gossip.cpp
+  host/devices/device_holder.cpp
+  host/devices/device_invitation.cpp
+  host/devices/device_search.cpp
+  host/devices/device_service.cpp
+  host/devices/device_table.cpp
+  host/devices/leaf_recorder.cpp
+  host/devices/leaf_reporter.cpp
   host/host.cpp
   host/inspect/change_journal.cpp
   host/inspect/change_watch.cpp
@@ -180,9 +200,12 @@ set(host_sources
   host/inspect/survey.cpp
   host/inspect/topic_counters.cpp
   host/join_gate.cpp
+  host/key_keeper.cpp
   host/net/acceptor.cpp
   host/net/address_choice.cpp
   host/net/beacon.cpp
+  host/net/channel.cpp
+  host/net/client_address.cpp
   host/net/connection.cpp
   host/net/discovery.cpp
   host/net/group_socket.cpp
@@ -191,16 +214,19 @@ set(host_sources
   host/net/network.cpp
   host/net/network_dial.cpp
   host/net/own_addresses.cpp
+  host/net/path_tests.cpp
+  host/net/reloaded_tls.cpp
   host/net/seed_list.cpp
+  host/net/url_routes.cpp
   host/observers.cpp
   host/own_description.cpp
   host/persistence.cpp
   host/storage/catalog_file.cpp
   host/storage/catalog_keeper.cpp
   host/storage/device_store.cpp
+  host/storage/line_file.cpp
   host/storage/nodes_file.cpp
   host/storage/store_refill.cpp
-  host/storage/timeline_file.cpp
   host/storage/topic_file.cpp
   host/topology/event_content.cpp
   host/topology/event_tree.cpp
@@ -216,7 +242,24 @@ set(host_sources
   host/topology/weak_points.cpp
   loop/loop.cpp
   loop/worker_pool.cpp
+  transport/layer_stack.cpp
 )
+# TLS and WebSocket, for links and for the gateways.
+set(transport_sources
+  transport/http_head.cpp
+  transport/tls_context.cpp
+  transport/tls_layer.cpp
+  transport/tls_stream.cpp
+  transport/tunnel_layer.cpp
+  transport/websocket_frames.cpp
+  transport/websocket_layer.cpp
+  transport/websocket_upgrade.cpp
+)
+if(BOATO_WITH_WEBSOCKET)
+  list(APPEND host_sources host/net/web_layers.cpp ${transport_sources})
+else()
+  list(APPEND host_sources host/net/no_web_layers.cpp)
+endif()
 if(BOATO_STORE)
   list(APPEND host_sources host/storage/host_store.cpp host/storage/store_reads.cpp)
 else()
@@ -268,6 +311,7 @@ set(control_sources
   format/item_json.cpp
   format/queue_json.cpp
   format/topology_json.cpp
+  health/device_rules.cpp
   health/link_rules.cpp
   health/link_view.cpp
   health/monitor.cpp
@@ -279,10 +323,12 @@ set(control_sources
   server/admin/access_requests.cpp
   server/admin/admin_requests.cpp
   server/admin/declaration.cpp
+  server/admin/device_list_requests.cpp
   server/admin/device_requests.cpp
   server/admin/health_requests.cpp
   server/admin/node_requests.cpp
   server/admin/node_status.cpp
+  server/admin/path_json.cpp
   server/admin/partitions.cpp
   server/admin/topology_requests.cpp
   server/admin/transfer_requests.cpp
@@ -322,12 +368,15 @@ set(program_sources
   cli/host_setup.cpp
   cli/invitation.cpp
   cli/invitation_list.cpp
+  cli/invitation_seeds.cpp
+  cli/invited_devices.cpp
   cli/job_pool.cpp
   cli/key_value_options.cpp
   cli/late_addresses.cpp
   cli/messaging.cpp
   cli/messaging_options.cpp
   cli/network_check.cpp
+  cli/path_check.cpp
   cli/overlay_text.cpp
   cli/payload_source.cpp
   cli/queue_parser.cpp
@@ -339,6 +388,7 @@ set(program_sources
   commands/completion_command.cpp
   commands/config_check.cpp
   commands/config_command.cpp
+  commands/devices_command.cpp
   commands/doctor_command.cpp
   commands/filter_command.cpp
   commands/group_command.cpp
@@ -358,6 +408,7 @@ set(program_sources
   commands/set_command.cpp
   commands/setup_commands.cpp
   commands/sub_command.cpp
+  commands/ticket_commands.cpp
   commands/top_command.cpp
   commands/topic_command.cpp
   commands/topo_command.cpp
@@ -401,6 +452,11 @@ boato_join_units(boato_engine node_engine node_engine_api node_engine_queues nod
 boato_precompile(boato_engine <condition_variable> <mutex> <thread>)
 boato_precompile_parts(boato_engine include/boato/peer.hpp overlay/effects/effects.hpp overlay/effects/self.hpp)
 
+if(BOATO_WASM)
+  add_subdirectory(wasm)
+  return()
+endif()
+
 if(BOATO_STORE)
   add_library(boato_store STATIC ${store_sources})
   set_target_properties(boato_store PROPERTIES EXPORT_NAME store)
@@ -432,12 +488,16 @@ if(host_sources)
     target_link_libraries(boato_host PRIVATE OpenSSL::Crypto)
     target_compile_definitions(boato_host PRIVATE BOATO_OPENSSL)
   endif()
+  if(BOATO_WITH_WEBSOCKET)
+    target_link_libraries(boato_host PRIVATE OpenSSL::SSL $<BUILD_INTERFACE:${BOATO_WSLAY}> $<INSTALL_INTERFACE:wslay>)
+    target_include_directories(boato_host SYSTEM PRIVATE ${BOATO_BEAST})
+  endif()
   boato_unity(boato_host)
   boato_unit(boato_host api host/api host/base loop)
   boato_unit(boato_host frames host/api/control_frames.cpp)
   boato_unit(boato_host io host/config host/net host/storage)
   boato_unit(boato_host store host/storage/host_store.cpp host/storage/store_reads.cpp)
-  boato_unit(boato_host node_host host/inspect)
+  boato_unit(boato_host node_host host/devices host/inspect)
   boato_join_units(boato_host api frames node_host)
   boato_precompile(boato_host <condition_variable> <mutex> <thread>)
   boato_precompile_parts(boato_host include/boato/peer.hpp overlay/effects/effects.hpp overlay/effects/self.hpp)
@@ -458,7 +518,8 @@ endif()
 
 if(BOATO_BUILD_C)
   # Not named libboato: -lboato must keep finding the static C++ library.
-  add_library(boato_c SHARED c/api.cpp c/batches.cpp c/control.cpp c/groups.cpp c/items.cpp c/options.cpp c/port.cpp)
+  add_library(boato_c SHARED c/api.cpp c/batches.cpp c/control.cpp c/groups.cpp c/items.cpp c/options.cpp c/port.cpp
+    c/tickets.cpp)
   add_library(boato::c ALIAS boato_c)
   set_target_properties(boato boato_control boato_engine boato_host PROPERTIES POSITION_INDEPENDENT_CODE ON)
   if(BOATO_STORE)

@@ -28,13 +28,14 @@ Exit run_version(Report& report) {
 }
 
 using Command = Exit (*)(const Arguments&, const Config&, Report&);
-constexpr std::array<std::pair<std::string_view, Command>, 24> commands{
-    {{"node", run_node},     {"pub", run_pub},         {"sub", run_sub},          {"topic", run_topic},
-     {"queue", run_queue},   {"status", run_status},   {"set", run_set},          {"leave", run_leave},
-     {"nodes", run_nodes},   {"backup", run_transfer}, {"restore", run_transfer}, {"group", run_group},
-     {"req", run_req},       {"reply", run_reply},     {"peers", run_peers},      {"topo", run_topo},
-     {"trace", run_trace},   {"access", run_access},   {"top", run_top},          {"doctor", run_doctor},
-     {"invite", run_invite}, {"health", run_health},   {"kv", run_key_value},     {"outbox", run_outbox}}};
+constexpr std::array<std::pair<std::string_view, Command>, 25> commands{
+    {{"node", run_node},      {"pub", run_pub},         {"sub", run_sub},          {"topic", run_topic},
+     {"queue", run_queue},    {"status", run_status},   {"set", run_set},          {"leave", run_leave},
+     {"nodes", run_nodes},    {"backup", run_transfer}, {"restore", run_transfer}, {"group", run_group},
+     {"req", run_req},        {"reply", run_reply},     {"peers", run_peers},      {"topo", run_topo},
+     {"trace", run_trace},    {"access", run_access},   {"top", run_top},          {"doctor", run_doctor},
+     {"invite", run_invite},  {"health", run_health},   {"kv", run_key_value},     {"outbox", run_outbox},
+     {"devices", run_devices}}};
 
 Exit run_command(const Arguments& arguments, Report& report) {
   if (arguments.command == "version") return run_version(report);

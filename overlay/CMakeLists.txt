@@ -9,6 +9,8 @@ target_sources(boato PRIVATE
   base/text.cpp
   access/access_table.cpp
   access/rights.cpp
+  access/signed_rule.cpp
+  access/ticket_table.cpp
   wire/attributes.cpp
   wire/batch.cpp
   wire/batch_chain.cpp
@@ -39,7 +41,9 @@ target_sources(boato PRIVATE
   link/link_load.cpp
   link/noise.cpp
   link/openssl.cpp
+  link/path_probe.cpp
   link/send_queue.cpp
+  link/send_window.cpp
   link/sodium.cpp
   link/toy_crypto.cpp
   link/transfer_meter.cpp
@@ -85,6 +89,7 @@ target_sources(boato PRIVATE
   roster/deferred_accusations.cpp
   roster/farewell.cpp
   roster/join_contacts.cpp
+  roster/leaf_verdict.cpp
   roster/local_member.cpp
   roster/pattern_entry.cpp
   roster/member.cpp
@@ -246,8 +251,18 @@ target_sources(boato PRIVATE
   multicast/tree/fingers.cpp
   core/access/access_checks.cpp
   core/access/access_gossip.cpp
+  core/access/frame_subjects.cpp
+  core/access/key_exchange.cpp
+  core/access/partial_readers.cpp
   core/access/read_guard.cpp
+  core/access/rule_eraser.cpp
+  core/access/rule_feed.cpp
+  core/access/rule_gate.cpp
+  core/access/rule_scope.cpp
+  core/access/rule_sync.cpp
+  core/access/ticket_guard.cpp
   core/access/unsigned_guard.cpp
+  core/access/verdict_feed.cpp
   core/base/named_members.cpp
   core/base/peer_context.cpp
   core/base/reach.cpp
@@ -304,6 +319,7 @@ target_sources(boato PRIVATE
   core/inspect/tight_limits.cpp
   core/inspect/view_exchange.cpp
   core/inspect/vital_signs.cpp
+  core/leaves/missing_leaves.cpp
   core/leaves/record_feed.cpp
   core/leaves/sponsor.cpp
   core/leaves/uplink.cpp

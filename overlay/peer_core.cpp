@@ -372,7 +372,7 @@ void PeerCore::on_state_stored(Time now, std::uint64_t revision) {
 
 void PeerCore::on_keys_changed(Time now) {
   const Step core = step(now);
-  core->fleet.own().on_self_changed(now);
+  core->fleet.own().on_keys_changed(now);
   core->finish_step(now);
 }
 
@@ -595,8 +595,18 @@ AddressChecks& PeerCore::address_checks() { return step()->checks; }
 std::vector<UnreachableMember> PeerCore::unreachable(Time now) const {
   return unreachable_members(now, parts().peer, parts().topics);
 }
-AccessTable::Merge PeerCore::add_rule(Bytes statement) { return step()->access.add(statement); }
+AccessTable::Merge PeerCore::add_rule(Bytes statements) {
+  return step()->access.add(parts().last_step(), statements);
+}
+void PeerCore::present_ticket(Bytes ticket) { step()->access.present_ticket(ticket); }
+bool PeerCore::ask_for_rules(Time now, const PeerId& subject) {
+  return step(now)->access.ask_for(now, subject);
+}
+std::uint64_t PeerCore::grants_erased_before_us() const {
+  return parts().access.eraser().horizon_us(parts().last_step());
+}
 const ForeignAuthority& PeerCore::foreign_authority() const { return parts().access.foreign(); }
+KeyExchange& PeerCore::key_exchange() { return step()->router.key_exchange(); }
 const AccessTable& PeerCore::access() const { return parts().peer.access; }
 bool PeerCore::may_publish(const TopicRecord& topic, const wire::BatchView& batch) const {
   return boato::may_publish(parts().last_step(), parts().peer, topic, batch);
@@ -657,7 +667,7 @@ bool PeerCore::may_read(const PeerId& reader, TopicTag topic, Bytes batch) const
   return boato::may_read(parts().last_step(), parts().peer, reader, topic, batch);
 }
 bool PeerCore::has_partial_readers(std::string_view carrier) const {
-  return boato::has_partial_readers(parts().peer, carrier);
+  return parts().partial_readers.exist(carrier);
 }
 const CursorKeeper* PeerCore::cursors(TopicTag tag) const {
   const TopicState* topic = parts().topics.find(tag);

@@ -55,6 +55,7 @@ class EventCache;
 class FilterSummary;
 class IdentityWatch;
 class Introductions;
+class KeyExchange;
 class Link;
 class LocalReplicas;
 class Membership;
@@ -143,10 +144,17 @@ class PeerCore {
 
   // --- Access control
 
-  // Merges a signed rule, and spreads it if it is new.
-  AccessTable::Merge add_rule(Bytes statement);
+  // Merges one or more signed rules, and spreads the new ones. The result is that of the worst.
+  AccessTable::Merge add_rule(Bytes statements);
+  // The holder of a ticket has renewed it. Its owner also presents the new one in later handshakes.
+  void present_ticket(Bytes ticket);
+  // Makes a leaf ask its parent for the subject's rules. False: the answer has not come yet.
+  [[nodiscard]] bool ask_for_rules(Time now, const PeerId& subject);
+  // Grants that have ended before this time are erased here.
+  [[nodiscard]] std::uint64_t grants_erased_before_us() const;
   [[nodiscard]] const AccessTable& access() const;
   [[nodiscard]] const ForeignAuthority& foreign_authority() const;
+  [[nodiscard]] KeyExchange& key_exchange();
   // For batches that arrive outside the topic's multicast.
   [[nodiscard]] bool may_publish(const TopicRecord& topic, const wire::BatchView& batch) const;
 

@@ -34,6 +34,7 @@ if(BOATO_BUILD_TESTS)
     link/interleaving_test.cpp
     link/link_load_test.cpp
     link/noise_test.cpp
+    link/pacing_test.cpp
     link/records_test.cpp
     link/transfer_meter_test.cpp
   )
@@ -69,6 +70,7 @@ if(BOATO_BUILD_TESTS)
     replica/holder_test.cpp
     replica/ram_store_test.cpp
     replica/repeat_check_test.cpp
+    replica/replica_links_test.cpp
     replica/replica_set_test.cpp
     replica/settling_test.cpp
     replica/succession_test.cpp
@@ -169,6 +171,7 @@ if(BOATO_BUILD_TESTS)
     sim/gate_table_test.cpp
     sim/ghost_test.cpp
     sim/heap_test.cpp
+    sim/leaf_members_test.cpp
     sim/long_faults_test.cpp
     sim/measures_test.cpp
     sim/new_names_test.cpp
@@ -230,6 +233,7 @@ if(BOATO_BUILD_TESTS)
   boato_test(core SHORT LAB tests/multicast/lab.hpp
     core/absence_test.cpp
     core/access_test.cpp
+    core/key_exchange_test.cpp
     core/amendments_test.cpp
     core/cache_trimming_test.cpp
     core/checkpoint_test.cpp
@@ -237,6 +241,8 @@ if(BOATO_BUILD_TESTS)
     core/genesis_test.cpp
     core/duty_leader_test.cpp
     core/later_release_test.cpp
+    core/leaf_rules_test.cpp
+    core/tickets_test.cpp
     core/lifecycle_test.cpp
     core/link_digests_test.cpp
     core/long_partition_test.cpp
@@ -248,6 +254,7 @@ if(BOATO_BUILD_TESTS)
     core/release_test.cpp
     core/request_test.cpp
     core/retirement_test.cpp
+    core/rule_table_test.cpp
     core/topic_table_test.cpp
     core/unsigned_test.cpp
     core/voter_payload_test.cpp
@@ -259,6 +266,7 @@ if(BOATO_BUILD_TESTS)
     host/completion_test.cpp
     host/control_frames_test.cpp
     host/domain_test.cpp
+    host/device_list_test.cpp
     host/drops_test.cpp
     host/endorsement_test.cpp
     host/filter_test.cpp
@@ -292,6 +300,7 @@ if(BOATO_BUILD_TESTS)
     host/trace_test.cpp
     host/units_test.cpp
     host/weak_points_test.cpp
+    host/websocket_test.cpp
     LINK boato_host PkgConfig::uv
   )
   boato_test(guest SHORT host/guest_test.cpp LINK boato_host PkgConfig::uv)
@@ -314,6 +323,9 @@ if(BOATO_BUILD_TESTS)
     add_library(boato_host_alone INTERFACE)
     target_link_libraries(boato_host_alone INTERFACE
       $<TARGET_FILE:boato_host> boato Threads::Threads PkgConfig::uv PkgConfig::utf8proc)
+    if(BOATO_WITH_WEBSOCKET)
+      target_link_libraries(boato_host_alone INTERFACE OpenSSL::SSL ${BOATO_WSLAY})
+    endif()
     add_dependencies(boato_host_alone boato_host)
   endif()
   boato_test(nostore SHORT
@@ -399,9 +411,12 @@ if(BOATO_BUILD_TESTS)
     boato_script_test(healing cli cli/healing.py)
     boato_script_test(identity cli cli/identity.py)
     boato_script_test(outbox cli cli/outbox.py)
+    boato_script_test(devices cli cli/devices.py Invited Rotation)
+    boato_script_test(device_list cli cli/devices.py List)
     boato_script_test(rescue cli cli/rescue.py)
     boato_script_test(access cli cli/access.py)
     boato_script_test(read_rights cli cli/read_rights.py)
+    boato_script_test(many_rules cli cli/many_rules.py)
     boato_script_test(setup cli cli/setup_commands.py)
     boato_script_test(observe cli cli/observe.py)
     boato_script_test(second_decoder cli cli/second_decoder.py)
@@ -448,16 +463,28 @@ if(BOATO_BUILD_TESTS)
     set_tests_properties(netns.storm netns.order netns.slow PROPERTIES SKIP_RETURN_CODE 77)
     boato_script_test(topology cli cli/topology.py)
     boato_network_test(addresses)
+    boato_network_test(admission)
     boato_network_test(direct)
     boato_network_test(distance)
     boato_network_test(leaves)
     boato_network_test(relayed)
     boato_network_test(thin)
     boato_network_test(topology)
+    boato_network_test(tunnels)
+    foreach(proxy IN ITEMS Nginx Squid)
+      boato_script_test(web_${proxy} networks networks/web.py Through${proxy})
+      set_tests_properties(networks.web_${proxy} PROPERTIES SKIP_RETURN_CODE 77)
+      set_property(TEST networks.web_${proxy} APPEND PROPERTY LABELS slow)
+    endforeach()
   endif()
   if(TARGET boato_node AND TARGET boato_c)
     boato_script_test(embed cli embed/run.py)
     boato_script_test(guest cli embed/guest.py)
+    boato_script_test(web_links cli cli/web_links.py)
+    boato_script_test(rotation cli cli/rotation.py)
+    boato_script_test(procedures cli cli/procedures.py)
+    boato_script_test(procedures_upgrade cli cli/procedures.py -k upgrade)  # for tools/check upgrade
+    set_property(TEST cli.rotation cli.procedures cli.procedures_upgrade APPEND PROPERTY LABELS slow)
     boato_script_test(no_threads cli embed/limits.py -k thread)
     boato_script_test(no_descriptors cli embed/limits.py -k descriptor)
     set_property(TEST cli.no_descriptors APPEND PROPERTY LABELS slow)
@@ -494,8 +521,8 @@ if(BOATO_BUILD_TESTS)
   foreach(suite IN ITEMS cli.admin cli.domains cli.fleet cli.full_disk cli.health cli.idle cli.inputs cli.lifecycle
                          cli.many_names cli.many_topics cli.nodes cli.outsiders cli.queue_examples cli.queue_faults
                          cli.replacement cli.request_reply cli.routing cli.swarm32 cli.backup_property cli.restore cli.restarts
-                         cli.alerts cli.file_systems
-                         cli.stalled_readers networks.direct networks.distance networks.relayed walk.seeds)
+                         cli.alerts cli.file_systems cli.device_list
+                         cli.stalled_readers networks.direct networks.distance networks.relayed networks.tunnels walk.seeds)
     if(TEST ${suite})
       set_property(TEST ${suite} APPEND PROPERTY LABELS slow)
     endif()
@@ -549,6 +576,8 @@ boato_fuzz(predicate fuzz/predicate.cpp)
 boato_fuzz(queue fuzz/queue.cpp)
 boato_fuzz(wire fuzz/wire.cpp)
 boato_fuzz(export_file fuzz/export_file.cpp LINK boato_host)
+boato_fuzz(http_upgrade fuzz/http_upgrade.cpp LINK boato_host)
+boato_fuzz(ticket fuzz/ticket.cpp LINK boato_host)
 boato_fuzz(configuration fuzz/configuration.cpp LINK boato_program)
 boato_fuzz(request fuzz/request.cpp LINK boato_program)
 boato_fuzz(frames fuzz/frames.cpp LINK boato_program)

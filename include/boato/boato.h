@@ -252,6 +252,11 @@ void boato_group_free(boato_group* group);
  * BOATO_TIMEOUT the request may still take effect. */
 int boato_call(boato_peer* peer, const char* request, int64_t timeout_ms, char** answer);
 void boato_answer_free(char* answer);
+/* Signs a ticket that admits the JavaScript peer with the id `holder`. It needs no peer. `issuer` is a file of
+ * `boato access issuer`, or its line. Each list of patterns ends with NULL, or is NULL. The caller frees
+ * `*ticket` with boato_answer_free. */
+int boato_issue_ticket(const char* issuer, const char* holder, const char* const* publish,
+                       const char* const* subscribe, int64_t lifetime_ms, char** ticket);
 /* For event loops: a connected stream socket on which the peer speaks that protocol. The caller closes it. */
 int boato_peer_connect(boato_peer* peer, int* socket);
 

@@ -9,6 +9,7 @@
 #include <boato/compaction_policy.hpp>
 #include <boato/completion.hpp>
 #include <boato/device.hpp>
+#include <boato/device_list.hpp>
 #include <boato/event.hpp>
 #include <boato/group.hpp>
 #include <boato/inspection.hpp>

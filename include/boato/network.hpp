@@ -40,4 +40,12 @@ struct AddressReach {
 // Asks up to eight linked nodes to dial each advertised address. It takes up to 4 s.
 [[nodiscard]] std::vector<AddressReach> check_addresses(Peer& peer);
 
+struct UrlCheck {
+  std::string url;
+  std::string proxy;    // "host:port"; empty if the URL is dialled directly
+  std::string failure;  // one line for people; empty if a WebSocket could be opened
+};
+// Opens a WebSocket at each ws:// and wss:// URL of Options::join, and closes it again. It takes up to 12 s.
+[[nodiscard]] std::vector<UrlCheck> check_urls(Peer& peer);
+
 }  // namespace boato

@@ -6,6 +6,7 @@
 #include "node/format/predicate_report.hpp"
 #include "node/format/report.hpp"
 #include "node/server/socket/control_path.hpp"
+#include "node/util/named_event.hpp"
 #include "node/util/start_text.hpp"
 #include "node/util/text.hpp"
 #include "node/util/units.hpp"
@@ -42,6 +43,8 @@ Result<void> ArgumentParser::check_texts() const {
       {"the topic", args_.topic.name}, {"the cursor", args_.topic.cursor}, {"--from", args_.topic.survivor},
       {"the domain", domain_},         {"--producer", args_.pub.producer}, {"the topic", args_.look.topic},
       {"the topic", args_.trace.topic}};
+  texts.insert(texts.end(), {{"--name", args_.devices.name}, {"--parent", args_.devices.parent}});
+  for (const std::string& name : args_.devices.names) texts.emplace_back("the name", name);
   for (const std::string& pattern : args_.sub.patterns) texts.emplace_back("the pattern", pattern);
   if (args_.topo.action == "tree")
     for (const std::string& topic : args_.topo.files) texts.emplace_back("the topic", topic);
@@ -244,7 +247,7 @@ std::optional<Exit> ArgumentParser::finish() {
       args_.command = name;
     } else {
       args_.topic.action = args_.access.action = args_.key.action = args_.filter.action =
-          args_.config.action = args_.nodes.action = name;
+          args_.config.action = args_.nodes.action = args_.devices.action = name;
     }
   }
   if (args_.command == "sub" && !args_.sub.where.empty()) {
@@ -275,7 +278,7 @@ std::optional<Exit> ArgumentParser::finish() {
   }
   if (args_.command == "nodes" && !is_text(args_.nodes.name))
     checked = Error{Errc::bad_config, "NAME is not UTF-8"};
-  if (args_.command == "trace" && !parse_event_id(args_.trace.event))
+  if (args_.command == "trace" && !(is_text(args_.trace.event) && split_event_id(args_.trace.event)))
     checked = Error{Errc::bad_config, "'" + printable(args_.trace.event) +
                                           "' is not an event id: use PEER:INCARNATION:SEQ, as printed by "
                                           "'boato sub --format %i' and 'boato pub --json'"};

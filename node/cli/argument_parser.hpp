@@ -32,6 +32,7 @@ class ArgumentParser {
   void add_messaging();
   void add_looking();
   void add_nodes();
+  void add_devices();
   void add_outbox();
   void add_tools();
   void join_option(CLI::App* app);

@@ -91,6 +91,7 @@ ArgumentParser::ArgumentParser() {
   add_messaging();
   add_looking();
   add_nodes();
+  add_devices();
   add_outbox();
   CLI::App* backup = command("backup");
   CLI::App* restore = command("restore");
@@ -106,10 +107,11 @@ ArgumentParser::ArgumentParser() {
 void ArgumentParser::add_node() {
   CLI::App* app = command("node");
   app->add_option("--name", name_, "node name; also names the control socket")->type_name("N");
-  app->add_option("--listen", listen_, "address to listen on (127.0.0.1:7470); port 0 picks a free port")
+  app->add_option("--listen", listen_,
+                  "address or ws(s):// URL to listen on (127.0.0.1:7470); port 0 picks a free port")
       ->type_name("ADDR")
       ->allow_extra_args(false);
-  app->add_option("--join", join_, "address of any peer in the overlay to join")
+  app->add_option("--join", join_, "address or ws(s):// URL of any peer in the overlay to join")
       ->type_name("ADDR")
       ->allow_extra_args(false);
   app->add_option("--data-dir", data_dir_,
@@ -376,8 +378,39 @@ void ArgumentParser::add_nodes() {
                   "exit with code 0 only if every topic keeps its quorum without the node, and no node is "
                   "cut off"}}) {
     CLI::App* sub = app->add_subcommand(action, what);
-    sub->add_option("NAME", args_.nodes.name, "the node's name, its id or a prefix of that")->required();
+    sub->add_option("NAME", args_.nodes.name, "the node's or device's name, its id or a prefix of that")
+        ->required();
     join_option(sub);
+  }
+}
+
+void ArgumentParser::add_devices() {
+  constexpr std::array states{"connected", "offline", "invited", "expired", "denied"};
+  DevicesArguments& devices = args_.devices;
+  CLI::App* app = command("devices");
+  app->require_subcommand(0, 1);
+  const std::array filters{
+      app->add_option("--name", devices.name, "only devices with this in a name, or whose id begins so")
+          ->type_name("TEXT"),
+      app->add_option("--parent", devices.parent, "only devices whose last parent has this name or id")
+          ->type_name("PEER"),
+      app->add_option("--state", devices.state, "only devices in this state")
+          ->type_name("STATE")
+          ->check(one_of_words(states)),
+      app->add_flag("--old-key", devices.old_key, "only devices that need the current network key"),
+      add_number(app, "--limit", devices.limit, "list at most so many devices")->type_name("N")};
+  join_option(app);
+  CLI::App* forget =
+      app->add_subcommand("forget", "remove retired devices from the list; it does not deny them");
+  forget->add_option("NAME", devices.names, "a device's name, its id or a prefix of that")->required();
+  CLI::App* invited = app->add_subcommand("import", "add the devices that were invited where no node ran");
+  add_authority_key(*invited, args_.access);
+  for (CLI::App* action : {forget, invited}) {
+    join_option(action);
+    action->callback([filters] {
+      for (const CLI::Option* filter : filters)
+        if (filter->count() > 0) throw CLI::ValidationError{filter->get_name(), "applies only to the list"};
+    });
   }
 }
 

@@ -111,6 +111,14 @@ struct NodesArguments {
   std::string action{}, name{};  // no action: the list
 };
 
+struct DevicesArguments {
+  std::string action{};  // none: the list
+  std::string name{}, parent{}, state{};
+  bool old_key = false;
+  std::uint64_t limit = 0;           // 0: all
+  std::vector<std::string> names{};  // forget
+};
+
 struct TopoArguments {
   std::string action{};
   std::vector<std::string> files{};  // diff: before, after; tree: the topic
@@ -130,12 +138,13 @@ struct KeyArguments {
 };
 
 struct AccessArguments {
-  std::string action{}, peer{}, key_file{}, expires{};
+  std::string action{}, peer{}, key_file{}, issuer_file{}, expires{};
   std::vector<std::string> publish{}, subscribe{}, administer{};
+  bool expired = false;
 };
 
 struct SetupArguments {
-  std::vector<std::string> names{}, listen{}, seeds{};
+  std::vector<std::string> names{}, listen{}, seeds{}, added_seeds{};
   std::string invitation{}, data_dir{};
   bool run = false, system = false, print = false, list = false, withdraw = false, leaf = false;
 };
@@ -163,7 +172,7 @@ struct CompletionArguments {
   std::string shell{};  // its script is wanted; otherwise the candidates for the word that is being typed
   std::string typed{};
   std::vector<std::string> words{};
-  std::string names{};  // "topics", "queues" or "nodes" are candidates too
+  std::string names{};  // "topics", "queues", "nodes", "devices" or "peers" are candidates too
 };
 
 struct FilterArguments {
@@ -198,6 +207,7 @@ struct Arguments {
   RequestArguments request{};
   LookArguments look{};
   NodesArguments nodes{};
+  DevicesArguments devices{};
   BackupArguments backup{};
   Json transfer{};  // the request of backup, restore, export and import, and of queue peek and move
   TopoArguments topo{};

@@ -58,6 +58,7 @@ Result<void> Client::become_guest(const Config& config, std::optional<Duration> 
   options.leaf = false;
   state_ = GuestState::claim();
   options.data_dir = state_ ? state_->data_dir() : "";  // the node's identity is not ours
+  if (state_) state_->share_received_keys(config.text("node.data_dir"));
   auto peer = Peer::start(options);
   if (!peer && state_) {  // the folder may be damaged or full
     state_.reset();

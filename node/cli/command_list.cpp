@@ -105,6 +105,13 @@ constexpr CommandText texts[] = {
      "  boato nodes\n"
      "  boato nodes check db1 && ssh db1 reboot   only if every topic keeps its quorum\n"
      "  boato nodes forget db2                    db2 is gone for good"},
+    {"devices", "list the invited and seen leaves, also those that are off",
+     "  boato devices\n"
+     "  boato devices --name pump --state offline\n"
+     "  boato devices --old-key                   those that a key rotation would cut off\n"
+     "  boato devices forget pump7                pump7 is retired\n\n"
+     "KEY is the fingerprint of a device's network key, as 'boato key show' prints it.\n"
+     "It is current, old (some nodes still accept it) or refused (the device is cut off)."},
     {"backup", "write the overlay's stored data into a folder",
      "  boato backup /srv/backup\n"
      "  boato backup - | zstd > overlay.zst\n"
@@ -174,7 +181,8 @@ constexpr CommandText texts[] = {
      "  boato invite db4 --print | ssh db4 sudo boato join --system -\n"
      "  boato invite --list                  the invitations that no host has used\n\n"
      "An invitation holds the network key, a new identity and its grant. Only a host that may subscribe\n"
-     "to '#' stores topics. If one is lost, use --withdraw and rotate the network key."},
+     "to '#' stores topics. If one is lost, use --withdraw and rotate the network key.\n"
+     "Its seeds are this host and the other nodes that are up. A seed may be a ws:// or wss:// URL."},
     {"join", "set up this host from an invitation",
      "  boato join db2.invitation --run\n"
      "  sudo boato join db2.invitation --system && sudo systemctl enable --now boato\n\n"
@@ -190,7 +198,9 @@ constexpr CommandText texts[] = {
      "  boato access ls\n"
      "  boato access authority root.key      prints the value for access.authority\n"
      "  boato access grant edge-7 --authority-key root.key --publish 'sensors/#' --expires 90d\n"
-     "  boato access renew --authority-key root.key\n\n"
+     "  boato access renew --authority-key root.key\n"
+     "  boato access issuer web.issuer --publish 'chat/#' --subscribe 'chat/#'\n"
+     "  boato access ticket ID --issuer web.issuer --subscribe chat/lobby\n\n"
      "A rule spreads to all peers, which keep it in their data folders. With an authority, every rule needs\n"
      "--authority-key. In a grant, '#' also matches boato's own topics."},
     {"top", "watch the whole overlay in the terminal",
@@ -208,7 +218,8 @@ constexpr CommandText texts[] = {
      "match."},
     {"doctor", "check a data folder or the network, and suggest repairs",
      "  boato doctor a                       the folder of 'boato node --data-dir a'\n"
-     "  boato doctor net                     the node's addresses, who can dial them, and its relayed links\n"
+     "  boato doctor net                     the node's addresses, who can dial them, and whether large "
+     "frames pass\n"
      "  boato --config boato.toml doctor     the folder named in the configuration\n"
      "  boato doctor a --rescue              copy intact data into a new store, and keep the old store\n"
      "  boato doctor a --json | jq 'select(.state == \"wrong\")'\n\n"

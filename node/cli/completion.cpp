@@ -54,14 +54,15 @@ const CLI::Option* next_operand(const TypedLine& line) {
   return !operands.empty() && operands.back()->get_items_expected_max() > 1 ? operands.back() : nullptr;
 }
 
-// "topics", "queues", "nodes", or nothing.
+// "topics", "queues", "nodes", "devices", "peers" (the last two together), or nothing.
 std::string_view names_for(const std::string& command, const std::string& option) {
   static const std::map<std::string_view, std::string_view> kinds{
-      {"TOPIC", "topics"},         {"FILE|TOPIC", "topics"},  {"--topic", "topics"},
-      {"--domain", "topics"},      {"--bind", "topics"},      {"sub PATTERN", "topics"},
-      {"topic NAME", "topics"},    {"queue NAME", "queues"},  {"queue TO", "queues"},
-      {"--dead-letter", "queues"}, {"--ack-queue", "queues"}, {"nodes NAME", "nodes"},
-      {"PEER", "nodes"},           {"--to", "nodes"},         {"--publisher", "nodes"}};
+      {"TOPIC", "topics"},         {"FILE|TOPIC", "topics"},   {"--topic", "topics"},
+      {"--domain", "topics"},      {"--bind", "topics"},       {"sub PATTERN", "topics"},
+      {"topic NAME", "topics"},    {"queue NAME", "queues"},   {"queue TO", "queues"},
+      {"--dead-letter", "queues"}, {"--ack-queue", "queues"},  {"nodes NAME", "nodes"},
+      {"PEER", "peers"},           {"--to", "peers"},          {"--publisher", "peers"},
+      {"--parent", "nodes"},       {"devices NAME", "devices"}};
   const std::string qualified = command + ' ' + option;
   for (const std::string& key : {qualified, option})
     if (const auto kind = kinds.find(key); kind != kinds.end()) return kind->second;

@@ -3,6 +3,7 @@
 
 #include "node/host/config/identity_file.hpp"
 #include "node/host/config/key_print.hpp"
+#include "node/host/config/received_keys.hpp"
 #include "node/util/file_handle.hpp"
 
 #include <fcntl.h>
@@ -85,6 +86,15 @@ void network_keys(const std::string& folder, std::vector<Finding>& findings) {
   }
 }
 
+void received_keys(const std::string& folder, std::vector<Finding>& findings) {
+  if (!is_there(received_keys_path(folder))) return;
+  if (const auto keys = ReceivedKeys::read(folder); !keys)
+    findings.push_back({State::wrong, "network-keys", keys.error().detail,
+                        "copy the key again from another host in the overlay"});
+  else if ((*keys)->replaces != wire::KeyHash{})
+    findings.push_back({State::ok, "network-keys", "received " + fingerprint((*keys)->key)});
+}
+
 // What a write under another name left behind when it was cut off.
 void leftovers(const std::string& folder, std::vector<Finding>& findings) {
   for (const char* name : {"identity.new", "incarnation.new"}) {
@@ -110,6 +120,7 @@ std::vector<Finding> check_folder(const std::string& folder) {
   findings.push_back(identity(folder));
   findings.push_back(incarnation(folder));
   network_keys(folder, findings);
+  received_keys(folder, findings);
   leftovers(folder, findings);
   store_link(folder, findings);
   return findings;

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/guest_state.hpp"
 
+#include "node/host/base/durable_files.hpp"
+#include "node/host/config/received_keys.hpp"
+
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -57,6 +60,16 @@ bool GuestState::begin_run() const {
 }
 
 // A failed write only costs the next run its key.
+// A guest that stores keys of its own replaces the link, and not the node's file.
+void GuestState::share_received_keys(const std::string& node_folder) const {
+  std::error_code ignored;
+  const std::string own = received_keys_path(data_dir());
+  const std::string shared = std::filesystem::absolute(received_keys_path(node_folder), ignored);
+  const bool shares = !node_folder.empty() && ::access(shared.c_str(), R_OK) == 0 && make_folder(data_dir());
+  if (shares || std::filesystem::is_symlink(own, ignored)) std::filesystem::remove(own, ignored);
+  if (shares) std::filesystem::create_symlink(shared, own, ignored);
+}
+
 void GuestState::mark_clean() const { std::ofstream{marker_path()} << location() << '\n'; }
 
 }  // namespace boato

@@ -19,6 +19,8 @@ class GuestState {
 
   // For Options::data_dir.
   [[nodiscard]] std::string data_dir() const { return folder_.path() + "/peer"; }
+  // Lets the guest use the network keys that the node of this data folder has received, if it may read them.
+  void share_received_keys(const std::string& node_folder) const;
   // Lets the next run reuse the key. Call it when all events of this run have reached their final state.
   void mark_clean() const;
 

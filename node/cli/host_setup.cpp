@@ -158,6 +158,7 @@ Result<void> HostSetup::write_files(const Invitation& invitation) const {
   }
   if (auto written = write_key_file(key_file(), invitation.network_key); !written) return written;
   if (const auto identity = folder->identity(invitation.identity); !identity) return identity.error();
+  ::unlink((data_ / "access.journal").c_str());
   if (auto written = replace_file(data_ / "access", "boato-access-1\n" + invitation.grant); !written)
     return written;
   for (const fs::path& path : {key_file(), data_, data_ / "lock", data_ / "identity", data_ / "access"})

@@ -17,12 +17,13 @@ constexpr const char* invitation_list_format = "boato-invited-1";
 
 }  // namespace
 
-Result<void> record_invitation(const std::string& authority_key, const Invitation& invitation) {
+Result<void> record_invitation(const std::string& authority_key, const Invitation& invitation, bool is_last) {
   const std::string path = authority_key + invitation_list_suffix;
   const std::string line =
       std::string{invitation_list_format} + ' ' + invitation.name + ' ' + to_base64(invitation.grant) + '\n';
   const FileHandle file{::open(path.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600)};
-  if (file && write_all(file.get(), line) && ::fsync(file.get()) == 0 && sync_parent(path)) return {};
+  if (file && write_all(file.get(), line) && (!is_last || (::fsync(file.get()) == 0 && sync_parent(path))))
+    return {};
   return Error{Errc::bad_config, "cannot write " + path + ": " + std::strerror(errno)};
 }
 
@@ -39,11 +40,12 @@ Result<std::vector<IssuedInvitation>> read_invitations(const std::string& author
   for (std::string line; std::getline(lines, line);) {
     std::string format, name, encoded;
     std::istringstream{line} >> format >> name >> encoded;
-    auto grant = read_signed_rule(from_base64(encoded).value_or(""));
+    std::string statement = from_base64(encoded).value_or("");
+    auto grant = read_signed_rule(statement);
     if (format != invitation_list_format || !grant)
       return Error{Errc::bad_config, path + ':' + std::to_string(issued.size() + 1) +
                                          ": the line is damaged, or of a later release"};
-    issued.push_back({std::move(name), std::move(*grant)});
+    issued.push_back({std::move(name), std::move(*grant), std::move(statement)});
   }
   return issued;
 }

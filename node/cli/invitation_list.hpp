@@ -12,9 +12,12 @@ namespace boato {
 struct IssuedInvitation {
   std::string name;
   AccessRule grant;
+  std::string signed_grant{};
 };
 
-[[nodiscard]] Result<void> record_invitation(const std::string& authority_key, const Invitation& invitation);
+// The file is synced with the last invitation of a command.
+[[nodiscard]] Result<void> record_invitation(const std::string& authority_key, const Invitation& invitation,
+                                             bool is_last);
 [[nodiscard]] Result<std::vector<IssuedInvitation>> read_invitations(const std::string& authority_key);
 
 }  // namespace boato

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/cli/late_addresses.hpp"
 
+#include "node/host/base/addresses.hpp"
 #include "node/util/file_handle.hpp"
 
 #include <netdb.h>
@@ -12,8 +13,9 @@
 namespace boato {
 namespace {
 
-// Of "HOST:PORT" or "[HOST]:PORT".
+// Of "HOST:PORT" or "[HOST]:PORT", or of a URL.
 std::string host_part_of(const std::string& address) {
+  if (const auto endpoint = parse_endpoint(address); endpoint && endpoint->is_url()) return endpoint->host;
   if (address.starts_with('[')) return address.substr(1, address.find(']') - 1);
   return address.find(':') == std::string::npos ? "" : address.substr(0, address.rfind(':'));
 }

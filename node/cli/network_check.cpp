@@ -41,6 +41,14 @@ void check_advertised(const Json& addresses, std::vector<Finding>& out) {
                    "for direct links, open or forward the listen port, and set network.advertise"});
 }
 
+Finding judge_url(const Json& check) {
+  const std::string url = check.value("url", ""), proxy = check.value("proxy", ""),
+                    failure = check.value("failure", "");
+  if (!failure.empty()) return {Finding::State::wrong, "seed", url + ": " + failure};
+  return {Finding::State::ok, "seed",
+          url + " opens " + (proxy.empty() ? "without a proxy" : "through the proxy " + proxy)};
+}
+
 }  // namespace
 
 std::vector<Finding> check_network(const Json& network) {
@@ -49,6 +57,7 @@ std::vector<Finding> check_network(const Json& network) {
   findings.push_back(
       {Finding::State::ok, "listen", listen.empty() ? "none: this peer only dials" : comma_list(listen)});
   check_advertised(network.value("advertised", Json::array()), findings);
+  for (const Json& check : network.value("urls", Json::array())) findings.push_back(judge_url(check));
   const Json direct = network.value("direct", Json::array()),
              relayed = network.value("relayed", Json::array());
   findings.push_back(

@@ -23,6 +23,7 @@ Exit run_set(const Arguments& arguments, const Config& config, Report& report);
 Exit run_transfer(const Arguments& arguments, const Config& config, Report& report);
 Exit run_backup_inspection(const Arguments& arguments, Report& report);
 Exit run_nodes(const Arguments& arguments, const Config& config, Report& report);
+Exit run_devices(const Arguments& arguments, const Config& config, Report& report);
 Exit run_outbox(const Arguments& arguments, const Config& config, Report& report);
 Exit run_leave(const Arguments& arguments, const Config& config, Report& report);
 Exit run_peers(const Arguments& arguments, const Config& config, Report& report);

@@ -11,6 +11,17 @@
 namespace boato {
 namespace {
 
+std::vector<std::string> device_names_at(Client& client, const std::string& typed) {
+  const auto items =
+      client.ask(Json{{"do", "devices"}, {"name", typed}, {"limit", 1000U}}, std::chrono::seconds{3});
+  std::vector<std::string> names;
+  if (!items || items->empty()) return names;
+  for (const Json& device : items->front().at("devices"))
+    for (const char* key : {"name", "invited_as"})
+      if (std::string name = device.value(key, ""); !name.empty()) names.push_back(std::move(name));
+  return names;
+}
+
 // A shell waits for the answer, so a missing or slow node gives no names and no error.
 std::vector<std::string> names_at_node(const Arguments& arguments) {
   const std::string& kind = arguments.completion.names;
@@ -19,14 +30,16 @@ std::vector<std::string> names_at_node(const Arguments& arguments) {
   Signals signals{SIGINT, SIGTERM};
   const auto client = Client::open_local(*config, signals);
   if (!client) return {};
-  const auto items =
-      (*client)->ask(Json{{"do", kind == "nodes" ? "nodes" : "topics"}}, std::chrono::seconds{3});
+  std::vector<std::string> names;
+  if (kind == "devices" || kind == "peers") names = device_names_at(**client, arguments.completion.typed);
+  if (kind == "devices") return names;
+  const bool wants_nodes = kind == "nodes" || kind == "peers";
+  const auto items = (*client)->ask(Json{{"do", wants_nodes ? "nodes" : "topics"}}, std::chrono::seconds{3});
   if (!items) return {};
   constexpr std::string_view own_topics = "boato/", queue_topics = "boato/queue/";
-  std::vector<std::string> names;
   for (const Json& item : *items) {
     const std::string topic = item.value("topic", "");
-    if (kind == "nodes") names.push_back(item.value("name", ""));
+    if (wants_nodes) names.push_back(item.value("name", ""));
     if (kind == "queues" && topic.starts_with(queue_topics))
       names.push_back(topic.substr(queue_topics.size()));
     if (kind == "topics" &&

@@ -3,6 +3,7 @@
 #include "node/cli/data_check.hpp"
 #include "node/cli/network_check.hpp"
 #include "node/cli/overlay_text.hpp"
+#include "node/cli/path_check.hpp"
 #include "node/cli/store_rescue.hpp"
 #include "node/commands/commands.hpp"
 #include "node/format/progress.hpp"
@@ -92,12 +93,13 @@ void tell_health(const Json& health, State critical, Doctor& doctor) {
 }
 
 Exit examine_network(const Arguments& arguments, const Config& config, Report& report) {
-  const Asked asked = ask_once(arguments, config, report, Json{{"do", "net"}}, std::chrono::seconds{15});
+  const Asked asked = ask_once(arguments, config, report, Json{{"do", "net"}}, std::chrono::seconds{50});
   if (asked.failed) return *asked.failed;
   Doctor doctor{report};
   for (const Json& network : asked.items) {
     if (report.json()) report.out.line(to_line(network));
     for (const Finding& finding : check_network(network)) doctor.tell(finding);
+    for (const Finding& finding : check_paths(network)) doctor.tell(finding);
   }
   if (const auto health = ask_local_health(config)) tell_health(*health, State::note, doctor);
   return doctor.end(nullptr);

@@ -7,6 +7,7 @@
 #include <boato/storage.hpp>
 #include <boato/version.hpp>
 
+#include "node/cli/invited_devices.hpp"
 #include "node/cli/late_addresses.hpp"
 #include "node/commands/commands.hpp"
 #include "node/commands/config_check.hpp"
@@ -94,6 +95,7 @@ class NodeRun {
   void on_signal(int signal);
   void reload();
   void reload_secrets();
+  void import_devices();
   void apply_log_level();
   Exit drain(Signals& signals);
   Exit cannot_start(const Error& error) const;
@@ -376,6 +378,7 @@ void NodeRun::say_ready() {
 void NodeRun::on_signal(int signal) {
   if (signal == SIGHUP) reload();
   if (signal == SIGHUP) reload_secrets();
+  if (signal == SIGHUP) import_devices();
   if (signal == SIGUSR1) log_->line("info", "node.state", status_json(*hub_));
 }
 
@@ -397,6 +400,11 @@ void NodeRun::reload() {
   Json fields{{"reason", changed.empty() ? "nothing changed" : "changed: " + join_texts(changed, ", ")}};
   if (!later.empty()) fields["restart"] = join_texts(later, ", ");
   log_->line(later.empty() ? "info" : "warn", "config.reload", fields);
+}
+
+void NodeRun::import_devices() {
+  if (const auto imported = import_invited_devices(*peer_, config_); !imported)
+    log_->line("warn", "devices.import_failed", Json{{"reason", imported.error().detail}});
 }
 
 void NodeRun::apply_log_level() {
@@ -473,6 +481,7 @@ Exit NodeRun::run(Signals& signals) {
   if (const auto exit = declare_topics(signals)) return *exit;
   if (const auto exit = hear_all()) return *exit;
   if (const auto served = gateways_.serve(); !served) return report_.error(served.error());
+  import_devices();
   hub_->set_joined();
   notifier_.send(is_offline(*peer_) ? "READY=1\nSTATUS=started offline" : "READY=1\nSTATUS=joined");
   log_->flush();

@@ -96,6 +96,8 @@ Exit run_nodes(const Arguments& arguments, const Config& config, Report& report)
     print_risks(asked.items, report);
     if (asked.items.empty())
       report.say(name + " may stop: every topic keeps its quorum, and no node is cut off");
+  } else if (!asked.items.empty() && asked.items.front().value("device", false)) {
+    report.say("forgot the device " + name);
   } else {
     report.say("forgot " + name + "; its replicas are replaced where a quorum and a spare node exist");
   }

@@ -5,18 +5,19 @@
 #include "node/cli/grant_arguments.hpp"
 #include "node/cli/host_setup.hpp"
 #include "node/cli/invitation_list.hpp"
+#include "node/cli/invitation_seeds.hpp"
+#include "node/cli/invited_devices.hpp"
 #include "node/commands/commands.hpp"
 #include "node/host/api/identities.hpp"
-#include "node/host/base/addresses.hpp"
 #include "node/host/base/durable_files.hpp"
 #include "node/host/config/identity_file.hpp"
-#include "node/host/net/interfaces.hpp"
+#include "node/host/config/received_keys.hpp"
+#include "node/host/config/secrets.hpp"
 #include "node/server/socket/control_path.hpp"
 #include "node/util/file_text.hpp"
 #include "node/util/join_texts.hpp"
 #include "node/util/text.hpp"
 
-#include <netdb.h>
 #include <unistd.h>
 
 #include <set>
@@ -48,41 +49,32 @@ Result<void> admit_host(Invitation& invitation, const AccessArguments& access,
   return {};
 }
 
-// The address at which others most likely reach this host.
-std::optional<std::string> own_host_address() {
-  std::vector<Address> candidates = default_route_sources();
-  for (const InterfaceAddress& each : read_interfaces().value_or(std::vector<InterfaceAddress>{}))
-    if (each.running && !each.bridge) candidates.push_back(each.address);
-  for (const Address& candidate : candidates) {
-    const SocketAddress socket = to_socket(candidate);
-    std::array<char, NI_MAXHOST> host{};
-    ::getnameinfo(socket.get(), socket.size, host.data(), host.size(), nullptr, 0, NI_NUMERICHOST);
-    if (socket.storage.ss_family == AF_INET && !std::string_view{host.data()}.starts_with("127."))
-      return host.data();
-  }
-  return std::nullopt;
+// The key that the node uses, which may have come over a link. The new host needs no previous key.
+Result<void> read_current_key(const Config& config, Key32& key) {
+  const auto keys = Secrets::make();
+  if (!keys) return keys.error();
+  if (auto read = (*keys)->read_network_keys(config.text("network.key_file")); !read) return read;
+  const std::string& folder = config.text("node.data_dir");
+  const auto received = ReceivedKeys::read(::access(folder.c_str(), X_OK) == 0 ? folder : "");
+  if (!received) return received.error();
+  (*received)->apply_to((*keys)->link);
+  key = *(*keys)->link.network_key;
+  return {};
 }
 
-// This host's addresses, and its own seeds.
-Result<std::vector<std::string>> seeds_for_invitation(const Arguments& arguments, const Config& config) {
-  std::vector<std::string> seeds = arguments.setup.seeds;
-  if (seeds.empty()) {
-    seeds = config.list(config.list("network.advertise").empty() ? "network.listen" : "network.advertise");
-    for (std::string& seed : seeds)
-      if (seed.starts_with("0.0.0.0:") || seed.starts_with("[::]:"))
-        seed = own_host_address().value_or("127.0.0.1") + seed.substr(seed.rfind(':'));
-    std::ranges::copy(config.list("network.join"), std::back_inserter(seeds));
-  }
-  for (const std::string& seed : seeds)
-    if (const auto endpoint = parse_endpoint(seed); !endpoint || endpoint->port == 0)
-      return Error{Errc::bad_config,
-                   "the new host cannot join through '" + printable(seed) + "': give --seed HOST:PORT"};
-  return seeds;
+void warn_of_unused_key(const Key32& key, const std::vector<Json>& nodes, Report& report) {
+  const auto uses_key = [print = fingerprint(key)](const Json& node) {
+    const auto prints = node.value("key_prints", std::vector<std::string>{});
+    return !prints.empty() && prints.front() == print;
+  };
+  if (!nodes.empty() && std::ranges::none_of(nodes, uses_key))
+    report.say("warning: no running node uses the invitation's network key " + fingerprint(key) +
+               ": send HUP to this host's node, or invite as a user who can read its data folder");
 }
 
 // What all invitations of this overlay have in common.
 Result<Invitation> common_invitation(const Arguments& arguments, const Config& config,
-                                     const std::string& authority_key) {
+                                     const std::string& authority_key, Report& report) {
   Invitation common;
   common.network = config.text("network.name");
   common.authority = config.text("access.authority");
@@ -92,10 +84,10 @@ Result<Invitation> common_invitation(const Arguments& arguments, const Config& c
   if (!authority) return authority.error();
   if (to_text(peer_of(*authority)) != common.authority)
     return Error{Errc::bad_config, printable(authority_key) + " is not the key of access.authority"};
-  const auto key = read_key_file(config.text("network.key_file"), "the network key", KeyReaders::group);
-  if (!key) return key.error();
-  common.network_key = *key;
-  auto seeds = seeds_for_invitation(arguments, config);
+  if (const auto read = read_current_key(config, common.network_key); !read) return read.error();
+  const std::vector<Json> nodes = running_nodes(config);
+  warn_of_unused_key(common.network_key, nodes, report);
+  auto seeds = seeds_for_invitation(arguments.setup, config, nodes);
   if (!seeds) return seeds.error();
   common.seeds = std::move(*seeds);
   return common;
@@ -170,7 +162,7 @@ Exit run_invite(const Arguments& arguments, const Config& config, Report& report
     return report.error(Error{Errc::bad_config, "NAME is required"});
   if (arguments.setup.list || arguments.setup.withdraw) return run_invitations(arguments, config, report);
   const std::string key_file = authority_key_of(arguments.access, config);
-  auto invitation = common_invitation(arguments, config, key_file);
+  auto invitation = common_invitation(arguments, config, key_file, report);
   if (!invitation) return report.error(invitation.error());
   std::set<std::string> names{config.text("node.name")};
   for (const std::string& name : arguments.setup.names) {
@@ -180,15 +172,20 @@ Exit run_invite(const Arguments& arguments, const Config& config, Report& report
     if (!arguments.setup.print && ::access((name + ".invitation").c_str(), F_OK) == 0)
       return report.error(Error{Errc::conflict, name + ".invitation exists: use it, or remove it first"});
   }
+  std::vector<std::string> devices;
   for (const std::string& name : arguments.setup.names) {
     invitation->name = name;
     invitation->is_leaf = arguments.setup.leaf;
     auto done = admit_host(*invitation, arguments.access, key_file);
     if (done) done = hand_out_invitation(*invitation, arguments.setup.print, report);
+    if (!done) announce_invited_devices(config, devices, report);
     if (!done) return report.error(done.error());
-    if (const auto recorded = record_invitation(key_file, *invitation); !recorded)
+    if (const auto recorded = record_invitation(key_file, *invitation, name == arguments.setup.names.back());
+        !recorded)
       report.say("warning: 'boato invite --list' will not show it: " + recorded.error().detail);
+    if (invitation->is_leaf) devices.push_back(record_invited_device(key_file, *invitation, report));
   }
+  announce_invited_devices(config, devices, report);
   const AccessArguments& rights = arguments.access;
   if (rights.publish.empty() && rights.subscribe.empty() && rights.administer.empty())
     report.say("no rights were named, so the invitation gives all rights");

@@ -254,9 +254,11 @@ Options Config::options(AttributeSet& memory) const {
                         spec.key.starts_with("access.") || spec.key == "interest.routed" ||
                         spec.key == "node.site" || spec.key.starts_with("node.removals_") ||
                         spec.key == "node.repair_wait_max" || spec.key == "node.keep_alive" ||
-                        spec.key.starts_with("outbox.") || spec.key == "network.open" ||
-                        spec.key == "network.advertise" || spec.key == "network.relay" ||
-                        spec.key == "network.punch" || spec.key == "network.discover";
+                        spec.key.starts_with("outbox.") || spec.key.starts_with("tickets.") ||
+                        spec.key == "network.open" || spec.key == "network.advertise" ||
+                        spec.key == "network.relay" || spec.key.starts_with("network.tls_") ||
+                        spec.key == "network.trusted_proxies" || spec.key == "network.punch" ||
+                        spec.key == "network.discover";
     if (!passed || is_default(spec.key)) continue;
     std::string joined = join_texts(list(spec.key), ",");
     if (spec.kind == ConfigKind::size && !joined.empty()) joined = std::to_string(number(spec.key));

@@ -82,7 +82,10 @@ Engine::Engine(std::shared_ptr<PeerCommon> common, EngineSettings settings, cons
       core_{std::make_unique<PeerCore>(settings_.core, self, common_->home->slabs(), records,
                                        rng.fork("core"))},
       access_{*core_, settings_.access, common_->rights, log_,
-              [this](std::string_view content) { return store_->store_rules(content); }} {
+              [this](RuleFiles::Write how, std::string_view content) {
+                return how == RuleFiles::Write::append ? store_->append_rules(content)
+                                                       : store_->store_rules(content);
+              }} {
   common_->engine = this;
   common_->home->on_pressure([waker = common_->waker] { waker->wake(); });
   services_.emplace(
@@ -113,7 +116,7 @@ bool Engine::turn() {
   again_ = false;
   if (core_->next_deadline() <= now_) core_->on_deadline(now_);
   carry_out();
-  if (const std::size_t revision = core_->links().revision() + core_->nodes().revision() + 1;
+  if (const std::uint64_t revision = core_->links().revision() + core_->nodes().revision() + 1;
       std::exchange(links_seen_, revision) != revision)
     common_->has_older_replicas = has_older_replicas(core_->nodes(), core_->links());
   route_direct();

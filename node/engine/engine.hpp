@@ -99,7 +99,7 @@ class Engine {
   bool again_ = false;     // There is more to do without new input.
   bool has_news_ = false;  // The services have acted or got input since their first step of this turn.
   bool in_turn_ = false, has_ended_ = false;
-  std::size_t links_seen_ = 0;  // the revision that PeerCommon::has_older_replicas reflects
+  std::uint64_t links_seen_ = 0;  // the revision that PeerCommon::has_older_replicas reflects
 
   HostLog log_{settings_.log, *common_->clock, common_->delivery};
   DropTable drops_;

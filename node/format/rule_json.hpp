@@ -23,6 +23,7 @@ namespace boato {
   item["subscribe"] = rule.grant.subscribe;
   item["administer"] = rule.grant.administer;
   item["expires_us"] = rule.grant.expires.time_since_epoch().count();
+  if (rule.grant.issues_tickets) item["issues_tickets"] = true;
   return item;
 }
 
@@ -34,6 +35,7 @@ namespace boato {
   for (const char* right : {"publish", "subscribe", "administer"})
     if (const auto patterns = rule.value(right, std::vector<std::string>{}); !patterns.empty())
       words += std::string{right} + ' ' + printable(join_texts(patterns, " ")) + "; ";
+  if (rule.value("issues_tickets", false)) words += "issues tickets; ";
   return (words.empty() ? "nothing; " : words) + (expires <= now ? "expired " : "until ") +
          to_text(WallTime{std::chrono::floor<std::chrono::seconds>(expires)});
 }

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
 # The gateways for clients of other protocols. Each is a library of its own, which an option can leave out.
-find_package(OpenSSL 3 REQUIRED COMPONENTS SSL)
 pkg_check_modules(gsasl REQUIRED IMPORTED_TARGET GLOBAL libgsasl>=2)
 
 add_library(boato_gateway STATIC

@@ -2,6 +2,7 @@
 #include "node/health/monitor.hpp"
 
 #include "node/health/rules.hpp"
+#include "node/host/api/devices.hpp"
 #include "node/host/topology/mapping.hpp"
 #include "node/util/start_threads.hpp"
 
@@ -26,18 +27,41 @@ Duration affordable_interval(const Overlay& overlay) {
 
 std::string identity_of(const Problem& problem) {
   const Subject& subject = problem.subjects.front();
+  if (subject.type == "device") return std::string{problem.kind}.append("\ndevice");
   return std::string{problem.kind}.append("\n").append(subject.type).append("\n").append(subject.key);
 }
 
 // The timeline has its own entries for nodes that are down. The end of a silence would read like a recovery.
+// A problem lists only some of its devices.
 std::vector<NotedProblem> noted(const std::vector<Problem>& problems) {
   std::vector<NotedProblem> list;
   for (const Problem& problem : problems)
     if (problem.kind != "node_down" && problem.kind != "site_down" && problem.kind != "node_silent")
       for (const Subject& subject : problem.subjects)
-        list.push_back({problem_key(problem.kind, subject.key), subject.name, std::string{problem.title},
-                        problem.cause});
+        if (subject.type != "device")
+          list.push_back({problem_key(problem.kind, subject.key), subject.name, std::string{problem.title},
+                          problem.cause});
   return list;
+}
+
+// A guest or a leaf whose neighbours run an older release has no list to check.
+DeviceKeys collect_device_keys(const Peer& peer) {
+  DeviceKeys keys;
+  auto old = devices_with_key(peer, DeviceInfo::KeyState::old, answer_within);
+  auto refused = old ? devices_with_key(peer, DeviceInfo::KeyState::refused, answer_within) : old.error();
+  if (refused) return {std::move(*old), std::move(*refused)};
+  if (refused.error().code == Errc::timeout) keys.failure = "the list has not arrived from a neighbour yet";
+  return keys;
+}
+
+std::map<PeerId, std::string> names_of_expiring(const Peer& peer, const Answers& answers) {
+  constexpr std::size_t named_max = 1000;
+  std::vector<PeerId> ids;
+  for (const AccessRule& rule : answers.access.rules)
+    if (rule.kind == AccessRule::Kind::grant && rule.grant.expires > answers.at &&
+        rule.grant.expires - answers.at <= expiry_warned_of && ids.size() < named_max)
+      ids.push_back(rule.peer);
+  return device_names(peer, ids);
 }
 
 }  // namespace
@@ -113,6 +137,8 @@ Answers Monitor::collect() {
   answers.topics = peer_.topics();
   answers.queues = peer_.queues();
   answers.access = access_state(peer_);
+  answers.device_keys = collect_device_keys(peer_);
+  answers.device_names = names_of_expiring(peer_, answers);
   return answers;
 }
 

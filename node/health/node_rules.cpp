@@ -5,11 +5,10 @@
 
 #include <algorithm>
 #include <functional>
+#include <set>
 
 namespace boato::health {
 namespace {
-
-constexpr Duration expiry_warned_of = std::chrono::hours{24 * 30};
 
 std::string day_of(WallTime time) { return to_text(time).substr(0, std::size("YYYY-MM-DD") - 1); }
 
@@ -110,6 +109,19 @@ void check_revocations(const Overlay& overlay, const report::Gateway& gateway, c
 void check_report(const Overlay& overlay, const report::Node& report, const Subject& node,
                   std::vector<Problem>& out) {
   if (report.store) check_store(*report.store, node, out);
+  if (!report.key_fault.empty() && !report.guest)
+    out.push_back({.kind = "key_unusable",
+                   .title = "Network key unusable",
+                   .subjects = {node},
+                   .cause = report.key_fault + '.',
+                   .remedy = "Mend the key files or the data folder, and send HUP. A program without either "
+                             "needs a new invitation."});
+  if (!report.tls_fault.empty())
+    out.push_back({.kind = "tls_file_unusable",
+                   .title = "TLS file needs replacing",
+                   .subjects = {node},
+                   .cause = report.tls_fault + '.',
+                   .remedy = "Replace the file. The node reads it again by itself."});
   for (const report::Gateway& gateway : report.gateways)
     if (const auto us = std::min<std::uint64_t>(gateway.certificate_expires_us, INT64_MAX); us > 0)
       check_expiry(overlay,
@@ -149,12 +161,20 @@ void check_report(const Overlay& overlay, const report::Node& report, const Subj
                    "Give the clone an empty data folder, then restart both."});
 }
 
+std::set<PeerId> denied_peers(const Overlay& overlay) {
+  std::set<PeerId> denied;
+  for (const AccessRule& rule : overlay.access.rules)
+    if (rule.kind == AccessRule::Kind::deny) denied.insert(rule.peer);
+  return denied;
+}
+
 // A grant that has expired matters only while its peer is present.
 void check_grants(const Overlay& overlay, std::vector<Problem>& out) {
+  const std::set<PeerId> denied = denied_peers(overlay);
   for (const AccessRule& rule : overlay.access.rules) {
     const Grant& grant = rule.grant;
     const bool has_rights = !grant.publish.empty() || !grant.subscribe.empty() || !grant.administer.empty();
-    if (rule.kind == AccessRule::Kind::grant && has_rights &&
+    if (rule.kind == AccessRule::Kind::grant && has_rights && !denied.contains(rule.peer) &&
         (grant.expires > overlay.at || overlay.peers.contains(rule.peer)))
       check_expiry(
           overlay,
@@ -176,13 +196,13 @@ void check_equal(const Overlay& overlay, const Problem& kind, const Setting& set
                  std::vector<Problem>& out) {
   std::map<std::string, std::size_t> votes;
   for (const auto& [id, peer] : overlay.peers)
-    if (const auto vote = peer.registered ? setting(peer) : std::nullopt) votes[vote->first] += vote->second;
+    if (const auto vote = setting(peer)) votes[vote->first] += vote->second;
   if (votes.size() < 2) return;
   const std::string common = std::ranges::max_element(votes, {}, [](const auto& entry) {
                                return std::pair{entry.second, entry.first};
                              })->first;
   for (const auto& [id, peer] : overlay.peers) {
-    const auto vote = peer.registered ? setting(peer) : std::nullopt;
+    const auto vote = setting(peer);
     if (!vote || vote->first == common) continue;
     out.push_back(kind);
     out.back().subjects = {node_subject(overlay, id)};
@@ -193,7 +213,8 @@ void check_equal(const Overlay& overlay, const Problem& kind, const Setting& set
 void check_settings(const Overlay& overlay, std::vector<Problem>& out) {
   using Vote = std::optional<std::pair<std::string, std::size_t>>;
   // A node with two keys is in the middle of a rotation, so its current key is the new one. A node that is
-  // down needs that key too.
+  // down needs that key too, unless it is denied.
+  const std::set<PeerId> denied = denied_peers(overlay);
   check_equal(
       overlay,
       {.kind = "key_differs",
@@ -201,7 +222,8 @@ void check_settings(const Overlay& overlay, std::vector<Problem>& out) {
        .remedy = "Install that key, and send HUP. Do not remove network.key.previous anywhere before that."},
       [&](const PeerRow& peer) {
         const std::vector<std::string>& keys = peer.info.key_prints;
-        return keys.empty() ? Vote{} : Vote{{keys.front(), keys.size() > 1 ? overlay.peers.size() : 1}};
+        if (keys.empty() || denied.contains(peer.info.id)) return Vote{};
+        return Vote{{keys.front(), keys.size() > 1 ? overlay.peers.size() : 1}};
       },
       [](const std::string&, const std::string& common) {
         return "The new key has the fingerprint " + common + '.';
@@ -215,7 +237,7 @@ void check_settings(const Overlay& overlay, std::vector<Problem>& out) {
        .remedy = "Set access.authority to the same value on all nodes, and restart those that change."},
       [](const PeerRow& peer) {
         const auto& authority = peer.info.authority;
-        return peer.report ? Vote{{authority ? to_text(*authority) : "", 1}} : Vote{};
+        return peer.registered && peer.report ? Vote{{authority ? to_text(*authority) : "", 1}} : Vote{};
       },
       [](const std::string& own, const std::string& common) {
         const auto shown = [](const std::string& id) { return id.empty() ? "none" : id.substr(0, 12); };
@@ -225,7 +247,7 @@ void check_settings(const Overlay& overlay, std::vector<Problem>& out) {
   check_equal(
       overlay, {.kind = "version_differs", .title = "Other version", .remedy = "Finish the rolling upgrade."},
       [](const PeerRow& peer) {
-        return peer.answered ? Vote{{peer.info.version, 1}} : Vote{};
+        return peer.registered && peer.answered ? Vote{{peer.info.version, 1}} : Vote{};
       },
       [](const std::string& own, const std::string& common) {
         return "It runs " + own + ", while other nodes run " + common + '.';
@@ -271,6 +293,7 @@ std::vector<Problem> find_problems(const Overlay& overlay) {
   find_node_problems(overlay, problems);
   find_link_problems(overlay, problems);
   find_topic_problems(overlay, problems);
+  find_device_problems(overlay, problems);
   return problems;
 }
 

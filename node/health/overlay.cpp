@@ -2,6 +2,7 @@
 #include "node/health/overlay.hpp"
 
 #include "node/util/reader_names.hpp"
+#include "node/util/units.hpp"
 
 #include <algorithm>
 #include <unordered_map>
@@ -65,6 +66,8 @@ void add_peers(Answers& answers, Overlay& overlay) {
   }
   for (auto& [id, peer] : overlay.peers) {
     if (auto reported = answers.reports.by_peer.extract(id)) peer.report = std::move(reported.mapped());
+    if (!peer.registered && peer.report && !peer.report->guest)
+      peer.info.key_prints = parse_list(peer.report->key_prints);
     peer.answered = peer.report || answers.reports.unable.contains(id);
   }
   std::erase_if(overlay.peers,
@@ -204,6 +207,8 @@ Overlay assemble(Answers answers, const Overlay* earlier) {
   Overlay overlay{answers.at, answers.self};
   overlay.access = std::move(answers.access);
   overlay.map = std::move(answers.map);
+  overlay.device_keys = std::move(answers.device_keys);
+  overlay.leaf_names = std::move(answers.device_names);
   for (const MapPeer& parent : overlay.map.peers)
     for (const NamedPeer& leaf : parent.leaves) overlay.leaf_names[leaf.id] = leaf.name;
   add_peers(answers, overlay);

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boato/access.hpp>
+#include <boato/device_list.hpp>
 #include <boato/nodes.hpp>
 #include <boato/topology.hpp>
 
@@ -78,6 +79,12 @@ struct LogGroupRow {
   Rate put{}, acked{};
 };
 
+// The first devices that lack the current network key.
+struct DeviceKeys {
+  DevicePage old{}, refused{};
+  std::string failure{};  // why the list could not be read
+};
+
 struct Overlay {
   WallTime at{};
   PeerId self;
@@ -88,6 +95,7 @@ struct Overlay {
   std::map<std::string, LogGroupRow> log_groups{};  // by "PROTOCOL:NAME"
   OverlayMap map{};
   std::map<PeerId, std::string> leaf_names{};
+  DeviceKeys device_keys{};
 
   // The start of the id if the peer has no name.
   [[nodiscard]] std::string name_of(const PeerId& id) const;
@@ -105,6 +113,8 @@ struct Answers {
   std::vector<TopicInfo> topics{};
   std::vector<QueueInfo> queues{};
   AccessState access{};
+  DeviceKeys device_keys{};
+  std::map<PeerId, std::string> device_names{};  // of those whose grants end soon
 };
 
 // Rates are measured since `earlier`, which may be null.

@@ -7,21 +7,23 @@
 
 namespace boato::health {
 
-std::string list_names(const std::vector<Subject>& subjects) {
+std::string list_names(const std::vector<Subject>& subjects, std::uint64_t unlisted) {
   constexpr std::size_t listed_max = 10;
   std::string text;
   for (std::size_t i = 0; i < subjects.size() && i < listed_max; ++i) {
     const Subject& subject = subjects[i];
     if (i > 0) text += ", ";
-    if (subject.type != "node" && subject.type != "link") text.append(subject.type).append(" ");
+    if (subject.type != "node" && subject.type != "device" && subject.type != "link")
+      text.append(subject.type).append(" ");
     text += subject.name;
   }
-  if (subjects.size() > listed_max) text += " and " + std::to_string(subjects.size() - listed_max) + " more";
+  unlisted += subjects.size() - std::min(subjects.size(), listed_max);
+  if (unlisted > 0) text += " and " + std::to_string(unlisted) + " more";
   return text;
 }
 
 std::string Problem::text() const {
-  return std::string{title} + ": " + list_names(subjects) + (cause.empty() ? "." : ". " + cause);
+  return std::string{title} + ": " + list_names(subjects, unlisted) + (cause.empty() ? "." : ". " + cause);
 }
 
 std::vector<Problem> merge_alike(std::vector<Problem> problems) {

@@ -13,7 +13,7 @@
 namespace boato::health {
 
 struct Subject {
-  std::string_view type;  // "node", "link", "topic", "queue" or "group"
+  std::string_view type;  // "node", "device", "link", "topic", "queue" or "group"
   std::string name;
   std::string
       key;  // what identifies it: a node's id, the ids of a link's ends, or the name of a group's queue
@@ -30,13 +30,14 @@ struct Problem {
   std::optional<WallTime> since{};  // empty: no peer knows it
   // A survey can catch a healthy overlay in this state, so the problem counts only if it lasts.
   bool may_be_brief = false;
+  std::uint64_t unlisted = 0;  // further subjects
 
   // "No quorum: topic orders. 1 of 3 replicas can vote; missing: db2, db3."
   [[nodiscard]] std::string text() const;
 };
 
 // "a, b, c and 12 more"
-[[nodiscard]] std::string list_names(const std::vector<Subject>& subjects);
+[[nodiscard]] std::string list_names(const std::vector<Subject>& subjects, std::uint64_t unlisted = 0);
 // Joins the problems that differ only in their subjects. Critical ones come first.
 [[nodiscard]] std::vector<Problem> merge_alike(std::vector<Problem> problems);
 

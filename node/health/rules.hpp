@@ -8,7 +8,9 @@
 
 namespace boato::health {
 
-// Each problem has one subject.
+inline constexpr Duration expiry_warned_of = std::chrono::hours{24 * 30};
+
+// Each problem has one subject, except those of the device list.
 [[nodiscard]] std::vector<Problem> find_problems(const Overlay& overlay);
 
 // Settings and weak points that invite a later fault. They leave the state of the overlay as it is.
@@ -17,6 +19,7 @@ namespace boato::health {
 void find_node_problems(const Overlay& overlay, std::vector<Problem>& out);
 // It must follow find_node_problems(), because it explains some of those.
 void find_link_problems(const Overlay& overlay, std::vector<Problem>& out);
+void find_device_problems(const Overlay& overlay, std::vector<Problem>& out);
 void find_link_risks(const Overlay& overlay, std::vector<Problem>& out);
 void find_topic_problems(const Overlay& overlay, std::vector<Problem>& out);
 

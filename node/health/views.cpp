@@ -43,6 +43,7 @@ Json problem_list(const Overlay& overlay, const std::vector<Problem>& found) {
                             {"detail", problem.text()},
                             {"title", problem.title},
                             {"subjects", subjects_json(problem.subjects)},
+                            {"unlisted", problem.unlisted},
                             {"cause", problem.cause},
                             {"related", subjects_json(problem.related)},
                             {"remedy", problem.remedy},

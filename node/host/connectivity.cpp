@@ -17,7 +17,8 @@ Connectivity::Connectivity(const HostParts& parts, OwnDescription& own, const Ne
       knocks_{*own.self().crypto, network.entropy()} {
   LinkSetup& setup = parts_.secrets->link;
   setup.crypto = own.self().crypto;
-  setup.features = feature_interleaving | (own.self().crypto->aes ? feature_aes_gcm : 0);
+  setup.features =
+      feature_interleaving | feature_acknowledgements | (own.self().crypto->aes ? feature_aes_gcm : 0);
   setup.identity = &parts_.secrets->identity;
   setup.network = own.self().network;
   setup.limits = parts_.settings.link;
@@ -28,16 +29,21 @@ Connectivity::Connectivity(const HostParts& parts, OwnDescription& own, const Ne
 }
 
 Result<void> Connectivity::open(Time now, bool remembers_peers) {
+  if (auto loaded = keys_.load(now); !loaded) return loaded;
+  network_->on_keys_changed();
+  printed_keys_ = &keys_.lasting_keys();
+  own_.print_keys(*printed_keys_);
   const Settings& settings = parts_.settings;
+  if (auto loaded = network_->web().load(); !loaded) return loaded;
   std::vector<Address> listeners;
   for (const Endpoint& endpoint : settings.listen) {
     const bool shares_port =
         endpoint.port != 0 && std::ranges::any_of(settings.listen, [&](const Endpoint& other) {
           return other.port == endpoint.port && is_v4(*other.address);
         });
-    const auto real = network_->listen(*endpoint.address, shares_port);
+    const auto real = network_->listen(endpoint, shares_port);
     if (!real) return real.error();
-    parts_.common->addresses.push_back(to_text(*real));
+    parts_.common->addresses.push_back(endpoint.text_at(*real));
     listeners.push_back(*real);
   }
   seeds_ = std::make_unique<SeedList>(settings.join, core_, *network_);
@@ -80,21 +86,21 @@ void Connectivity::follow_addresses(Time now) {
 }
 
 Result<bool> Connectivity::reload_network_keys(Time now) {
-  if (parts_.options.network_key_file.empty()) return false;  // the key of an invitation stays
-  auto fresh = Secrets::make();
-  if (!fresh) return fresh.error();
-  if (const auto read = (*fresh)->read_network_keys(parts_.options.network_key_file); !read)
-    return read.error();
-  LinkSetup &link = parts_.secrets->link, &wanted = (*fresh)->link;
-  if (link.network_key == wanted.network_key && link.previous_key == wanted.previous_key) return false;
-  if (link.previous_key) wipe(link.previous_key->data(), link.previous_key->size());
-  link.network_key = wanted.network_key;
-  link.previous_key = wanted.previous_key;
-  network_->on_keys_changed();
-  own_.print_keys(link);
-  core_.on_keys_changed(now);
-  if (discovery_) start_discovery();
-  return true;
+  auto reloaded = keys_.reload(now);
+  printed_keys_ = nullptr;
+  announce_keys(now, reloaded && *reloaded);
+  follow_keys(now);
+  return reloaded;
+}
+
+void Connectivity::announce_keys(Time now, bool have_changed) {
+  if (have_changed) network_->on_keys_changed();
+  if (have_changed && discovery_) start_discovery();
+  const LinkSetup* lasting = &keys_.lasting_keys();
+  if (std::exchange(printed_keys_, lasting) == lasting && !have_changed) return;
+  const std::string before{own_.self().key_prints};
+  own_.print_keys(*lasting);
+  if (own_.self().key_prints != before) core_.on_keys_changed(now);
 }
 
 void Connectivity::start_address_check(Time now) {

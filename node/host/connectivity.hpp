@@ -4,6 +4,7 @@
 #pragma once
 
 #include "node/host/inspect/network_monitor.hpp"
+#include "node/host/key_keeper.hpp"
 #include "node/host/net/discovery.hpp"
 #include "node/host/net/network.hpp"
 #include "node/host/net/own_addresses.hpp"
@@ -18,10 +19,13 @@ class Connectivity final : public NetworkPort {
  public:
   Connectivity(const HostParts& parts, OwnDescription& own, const Network::Parts& network);
 
-  // Binds the addresses. Errors: unreachable.
+  // Binds the addresses. Errors: unreachable, bad_config.
   Result<void> open(Time now, bool remembers_peers);
   void follow_addresses(Time now);
   Result<bool> reload_network_keys(Time now);
+  // Takes the keys that have come over the links.
+  void follow_keys(Time now) { announce_keys(now, keys_.follow(now)); }
+  [[nodiscard]] std::string key_fault() const { return keys_.fault(); }
   void start_address_check(Time now);
   void check_limits(TightLimits& limits) const;
   [[nodiscard]] bool has_joined(Time now) const;
@@ -48,12 +52,15 @@ class Connectivity final : public NetworkPort {
 
  private:
   void start_discovery();
+  void announce_keys(Time now, bool have_changed);
   void advertise(const wire::AddressList& addresses);
 
   const HostParts& parts_;
   OwnDescription& own_;
   PeerCore& core_;
   HostLog& log_;
+  KeyKeeper keys_{parts_, core_.key_exchange(), log_};
+  const LinkSetup* printed_keys_ = nullptr;
   KnockFilter knocks_;
   std::unique_ptr<Network> network_;
   std::unique_ptr<SeedList> seeds_;

@@ -65,8 +65,14 @@ Result<void> Host::load_rules() {
   const std::string& path = parts_.access_path;
   if (std::error_code error; path.empty() || !std::filesystem::exists(path, error))
     return engine_->access().load(path, std::nullopt);
-  std::ifstream file{path, std::ios::binary};
-  return engine_->access().load(path, std::string{std::istreambuf_iterator<char>{file}, {}});
+  const auto content_of = [](const std::string& name) {
+    std::ifstream file{name, std::ios::binary};
+    return std::string{std::istreambuf_iterator<char>{file}, {}};
+  };
+  const std::string journal = path + std::string{rule_journal_suffix};
+  if (std::error_code error; std::filesystem::exists(journal, error) && !std::ifstream{journal})
+    return Error{Errc::bad_config, journal + " cannot be read"};
+  return engine_->access().load(path, content_of(path), content_of(journal));
 }
 
 Result<void> Host::start() {
@@ -89,7 +95,7 @@ Result<void> Host::start() {
   };
   connectivity_.emplace(
       parts_, own_,
-      Network::Parts{&loop_->native(), &parts_.settings, &core(), &engine.log(), on_input, entropy, on_drop});
+      Network::Parts{loop_.get(), &parts_.settings, &core(), &engine.log(), on_input, entropy, on_drop});
   observers_.emplace(
       now(), core(), engine.log(),
       Observers::Observed{parts_, own_, *persistence_, *connectivity_, engine.services(), engine.drops()});
@@ -133,6 +139,7 @@ void Host::turn() {
   const Time time = monotonic_now();
   own_.follow_wall_clock(time);
   if (ticks_.is_due(time)) tick(engine_->read_clock());
+  connectivity_->follow_keys(time);
   if (engine_->turn()) engine_->turn();
   note_joined();
   if (needs_frequent_ticks()) ticks_.stir(now());

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/observers.hpp"
 
+#include "node/engine/engine.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/inspect/health_metrics.hpp"
 #include "node/host/inspect/routing_metrics.hpp"
+#include "node/util/join_texts.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/directory.hpp"
 
@@ -13,9 +15,15 @@
 namespace boato {
 namespace {
 
-std::string timeline_path(const HostParts& parts, const Self& self) {
+// A leaf keeps neither a timeline nor the device list.
+std::string node_file_path(const HostParts& parts, const Self& self, const char* name) {
   if (parts.nodes_path.empty() || self.is_leaf()) return {};
-  return std::filesystem::path{parts.nodes_path}.replace_filename("timeline");
+  return std::filesystem::path{parts.nodes_path}.replace_filename(name);
+}
+
+DeviceService::Setup device_setup(const HostParts& parts, const Self& self) {
+  return {parts.settings.core.access.authority, node_file_path(parts, self, "devices"),
+          !parts.options.data_dir.empty() || !parts.settings.own_grant.empty(), !parts.options.name.empty()};
 }
 
 }  // namespace
@@ -29,7 +37,8 @@ Observers::Observers(Time now, PeerCore& core, HostLog& log, const Observed& obs
                  observed.drops, observed.own.addresses()),
       reporter_(core, device_, observed.connectivity.network(), observed.services.queues(),
                 observed.persistence.store(), observed.persistence.healing(), counts_),
-      journal_{observed.connectivity.network().loop(), log, timeline_path(observed.parts, core.self())},
+      devices_{core, observed.connectivity.network(), log, device_setup(observed.parts, core.self())},
+      journal_{log, node_file_path(observed.parts, core.self(), "timeline")},
       reports_{core, names_, std::bind_front(&Observers::answer, this)} {
   if ((core.self().flags & wire::flag_guest) == 0)
     changes_.emplace(now,
@@ -37,8 +46,9 @@ Observers::Observers(Time now, PeerCore& core, HostLog& log, const Observed& obs
                                         observed.persistence.store(), journal_},
                      observed.parts.restarted);
   const Settings& settings = observed.parts.settings;
+  // With an authority, a new disk means a new identity without a grant, which can create no topic.
   reporter_.set_founds_alone(core.self().role == NodeRole::storage && settings.join.empty() &&
-                             settings.core.fleet.expect < 2);
+                             settings.core.fleet.expect < 2 && !settings.core.access.authority);
   reporter_.set_limit_source([this] { return tight_limits(); });
 }
 
@@ -60,6 +70,11 @@ report::Node Observers::answer(Time now, const PeerId& asker, const report::Ques
     node.trace = tracer_.answer(
         now, *trace,
         !trace->hides_content && core_.access().allows(now, asker, Right::subscribe, trace->topic));
+  if (question.summary) {
+    node.key_prints = core_.self().key_prints;
+    node.key_fault = observed_.connectivity.key_fault();
+    node.tls_fault = join_texts(observed_.connectivity.network().web().problems(), "; ");
+  }
   if (question.links) node.links = loads_.links(now);
   if (question.topic_loads) node.topic_loads = loads_.topics(now);
   node.dials = dials_.answer(now, question.dials);
@@ -89,6 +104,7 @@ TightLimits Observers::tight_limits() const {
   observed_.services.check_limits(limits);
   limits.check("bytes in the outbox (outbox.bytes_max)", core_.outbox_bytes(),
                observed_.parts.settings.core.outbox_bytes_max);
+  devices_.check_limits(limits);
   DescriptorWatch::check_limit(limits);
   return limits;
 }
@@ -135,6 +151,7 @@ void Observers::step(Time now) {
   reports_.step(now);
   inspector_.collect_responses(now, names_);
   device_.update(now);
+  devices_.step(now, common_.engine->is_closing());
 }
 
 void Observers::tick(Time now, bool is_closing) {

@@ -6,6 +6,7 @@
 #include "node/engine/base/engine_observer.hpp"
 #include "node/engine/local_services.hpp"
 #include "node/host/connectivity.hpp"
+#include "node/host/devices/device_service.hpp"
 #include "node/host/inspect/change_watch.hpp"
 #include "node/host/inspect/descriptor_watch.hpp"
 #include "node/host/inspect/device_watch.hpp"
@@ -37,6 +38,7 @@ class Observers final : public EngineObserver {
 
   [[nodiscard]] HostInspector& inspector() { return inspector_; }
   [[nodiscard]] DeviceWatch& device() { return device_; }
+  [[nodiscard]] DeviceService& devices() { return devices_; }
   [[nodiscard]] NodeReporter& reporter() { return reporter_; }
   [[nodiscard]] ReportExchange& reports() { return reports_; }
   [[nodiscard]] EventTracer& tracer() { return tracer_; }
@@ -50,9 +52,13 @@ class Observers final : public EngineObserver {
   void on_note(const Note& note) override { counts_[static_cast<std::size_t>(note.counter)] += note.n; }
   void on_drop(Time now, const Drop& drop) override;
   void on_stop(std::span<const StopRisk> risks) override { node_log_.warn_of_stop(risks); }
-  bool on_direct(Time now, const DirectMessage& message) override { return reports_.on_direct(now, message); }
+  bool on_direct(Time now, const DirectMessage& message) override {
+    return reports_.on_direct(now, message) || devices_.on_direct(now, message);
+  }
   void step(Time now) override;
-  [[nodiscard]] Time next_deadline() const override { return reports_.next_deadline(); }
+  [[nodiscard]] Time next_deadline() const override {
+    return std::min(reports_.next_deadline(), devices_.next_deadline());
+  }
   void tick(Time now, bool is_closing);
 
  private:
@@ -73,7 +79,8 @@ class Observers final : public EngineObserver {
   TopicCounters topic_counters_;
   DeviceWatch device_{core_, observed_.connectivity.network(), log_};
   NodeReporter reporter_;
-  NameCache names_{core_.nodes()};
+  DeviceService devices_;
+  NameCache names_{core_.nodes(), [this](const PeerId& id) { return devices_.name_of(id); }};
   std::uint64_t named_links_ = 0;  // the revision of the links whose names are in the cache
   Time named_since_{};             // the start of the newest of them
   EventTracer tracer_{common_, core_, observed_.services.topics().subscriptions(), names_};

@@ -35,10 +35,6 @@ Result<void> encode_own(const std::vector<Attribute>& attributes, std::vector<st
   return {};
 }
 
-NetworkId network_id(const Crypto& crypto, std::string_view name) {
-  return NetworkId{crypto.hash(personal("boato/1 network"), std::array{bytes(name)}).raw};
-}
-
 OwnDescription::OwnDescription(Time now, const HostParts& parts) : attributes_{parts.attributes} {
   const Crypto& crypto = fast_crypto();
   const Identity& identity = parts.secrets->identity;

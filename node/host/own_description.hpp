@@ -3,14 +3,13 @@
 #pragma once
 
 #include "node/host/host_parts.hpp"
+#include "overlay/base/network_id.hpp"
 #include "overlay/effects/self.hpp"
 
 namespace boato {
 
 // What a peer says of itself, as it travels. Errors: too_large, bad_name.
 [[nodiscard]] Result<void> encode_own(const std::vector<Attribute>& attributes, std::vector<std::byte>& out);
-
-[[nodiscard]] NetworkId network_id(const Crypto& crypto, std::string_view name);
 
 class OwnDescription {
  public:

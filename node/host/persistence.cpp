@@ -1,14 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/persistence.hpp"
 
+#include "node/engine/access/rule_files.hpp"
 #include "node/host/base/clock.hpp"
+#include "node/host/base/durable_files.hpp"
 #include "node/host/config/identity_file.hpp"
 #include "node/host/storage/nodes_file.hpp"
+#include "node/util/file_handle.hpp"
 #include "overlay/core/outbox/outbox_log.hpp"
 #include "overlay/membership/directory.hpp"
 #include "overlay/wire/records.hpp"
 
+#include <fcntl.h>
+#include <unistd.h>
+
 #include <algorithm>
+#include <cerrno>
+#include <cstring>
 #include <functional>
 
 namespace boato {
@@ -124,7 +132,22 @@ StoreStatus Persistence::store_status() const {
 
 // Rules change rarely, so the loop waits for the disk.
 Result<void> Persistence::store_rules(std::string_view content) {
-  return parts_.access_path.empty() ? Result<void>{} : replace_file(parts_.access_path, content);
+  if (parts_.access_path.empty()) return {};
+  if (auto replaced = replace_file(parts_.access_path, content); !replaced) return replaced;
+  const std::string journal = parts_.access_path + std::string{rule_journal_suffix};
+  if (::unlink(journal.c_str()) == 0 || errno == ENOENT) return {};
+  return Error{Errc::bad_config, journal + " cannot be removed: " + std::strerror(errno)};
+}
+
+Result<void> Persistence::append_rules(std::string_view content) {
+  if (parts_.access_path.empty()) return {};
+  const std::string journal = parts_.access_path + std::string{rule_journal_suffix};
+  const bool is_new = ::access(journal.c_str(), F_OK) != 0;
+  const FileHandle file{::open(journal.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600)};
+  if (file && write_all(file.get(), content) && ::fdatasync(file.get()) == 0 &&
+      (!is_new || sync_parent(journal)))
+    return {};
+  return Error{Errc::bad_config, journal + " cannot be written: " + std::strerror(errno)};
 }
 
 }  // namespace boato

@@ -27,6 +27,7 @@ class Persistence final : public StorePort {
   void read(const ReadWish& wish) override { store_->read(wish); }
   bool store_state(Time now) override;
   Result<void> store_rules(std::string_view content) override;
+  Result<void> append_rules(std::string_view content) override;
   void tick(Time now);
   void heal(Time now);
 

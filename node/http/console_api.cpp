@@ -3,6 +3,8 @@
 
 #include "node/format/topology_json.hpp"
 #include "node/health/views.hpp"
+#include "node/host/api/devices.hpp"
+#include "node/server/admin/device_list_requests.hpp"
 #include "node/server/admin/node_status.hpp"
 #include "node/server/admin/topology_requests.hpp"
 #include "node/util/printable.hpp"
@@ -117,12 +119,26 @@ Result<Json> page_clients_json(Hub& hub, const health::Overlay& overlay, const s
   return Json{{"t", "clients"}, {"clients", std::move(clients)}};
 }
 
+Result<Json> page_devices_request(const HttpRequest& request) {
+  Json asked = Json::object();
+  for (const char* key : {"name", "parent", "state", "after"}) asked[key] = request.argument(key);
+  const std::string old_key = request.argument("old_key"), limit = request.argument("limit");
+  if (!old_key.empty() && old_key != "true" && old_key != "false")
+    return Error{Errc::bad_config, "'old_key' must be true or false"};
+  asked["old_key"] = old_key == "true";
+  const auto count = limit.empty() ? 0 : parse_count(limit);
+  if (!count) return Error{Errc::bad_config, "'limit' must be a whole number"};
+  asked["limit"] = *count;
+  return asked;
+}
+
 }  // namespace
 
 HttpAnswer ConsoleApi::answer(std::string_view route, const HttpRequest& request,
                               const std::function<MessageBrowser::Reader()>& reader) {
   const std::string topic = request.argument("topic"), event = request.argument("event");
   if (route == "node") return json_answer(page_node_json(hub_));
+  if (route == "devices") return answer_devices(request);
   if (route == "messages") return browser_.stored(request, reader());
   if (route == "tail") return browser_.tail(request, reader());
   if (route == "topology")
@@ -138,6 +154,17 @@ HttpAnswer ConsoleApi::answer(std::string_view route, const HttpRequest& request
   if (route == "members" || route == "clients" || health::is_view(route))
     return answer_from_survey(route, request);
   return error_answer({Errc::no_such, "there is no route /api/" + printable(route)});
+}
+
+// Only a question that may have to wait for a neighbour needs a thread.
+HttpAnswer ConsoleApi::answer_devices(const HttpRequest& request) {
+  const auto asked = page_devices_request(request);
+  if (!asked) return error_answer(asked.error());
+  const auto compute = [this, asked = *asked] {
+    return result_answer(answer_devices_request(hub_.peer(), asked));
+  };
+  return has_device_list(hub_.peer()) ? compute()
+                                      : slow_.get("devices\n" + to_line(*asked), page_answer_life, compute);
 }
 
 HttpAnswer ConsoleApi::answer_from_survey(std::string_view route, const HttpRequest& request) {

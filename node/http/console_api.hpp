@@ -21,6 +21,7 @@ class ConsoleApi {
   bool tidy() { return browser_.end_idle_tails(); }
 
  private:
+  HttpAnswer answer_devices(const HttpRequest& request);
   [[nodiscard]] HttpAnswer answer_from_survey(std::string_view route, const HttpRequest& request);
 
   Hub& hub_;

@@ -20,7 +20,7 @@ else()
   message(STATUS "The console is built without Chart.js (Debian: libjs-chart.js)")
 endif()
 
-set(files index.html icon.svg page.css api.js browser.js chart.js details.js dom.js findings.js format.js graph.js layout.js
+set(files index.html icon.svg page.css api.js browser.js chart.js details.js devices.js dom.js findings.js format.js graph.js layout.js
   lists.js main.js overview.js parts.js problems.js scenes.js table.js topology.js
   ../../tools/package/boato.bash ../../tools/package/boato.zsh ../../tools/package/boato.fish)
 list(TRANSFORM files PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)

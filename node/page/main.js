@@ -2,6 +2,7 @@
 // Opens the view that the address names, and keeps it and the header up to date.
 import { Pending, Refusal, get } from "./api.js";
 import { gatewayView, groupView, nodeView, queueView, topicView, unknownView } from "./details.js";
+import { DevicesView } from "./devices.js";
 import { patch } from "./dom.js";
 import { clockTime, counted } from "./format.js";
 import { gatewaysView, groupsView, nodesView, queuesView, topicsView } from "./lists.js";
@@ -15,6 +16,7 @@ const REFRESH_MS = 1000, RETRY_MS = 200;
 const VIEWS = new Map(Object.entries({
   "": overviewView, topology: () => new TopologyView(), nodes: nodesView, node: nodeView, topics: topicsView, topic: topicView,
   queues: queuesView, queue: queueView, groups: groupsView, group: groupView, gateways: gatewaysView, gateway: gatewayView,
+  devices: () => new DevicesView(""), device: (/** @type {string} */ key) => new DevicesView(key),
 }));
 
 /** @param {string} selector */
@@ -91,7 +93,7 @@ function setTheme(isDark) {
 function onKey(event) {
   if (event.target instanceof HTMLInputElement || event.ctrlKey || event.metaKey || event.altKey) return;
   if (event.key === "/") find("main input:not([hidden])")?.focus();
-  else if (/^[1-7]$/.test(event.key)) tabs[Number(event.key) - 1].click();
+  else if (/^[1-8]$/.test(event.key)) tabs[Number(event.key) - 1].click();
   else return;
   event.preventDefault();
 }

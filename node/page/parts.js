@@ -23,10 +23,11 @@ export function nodeLink(node) {
   return link("node", node.id, node.name);
 }
 
-/** @param {HTMLElement[]} links @param {number} limit */
-export function listed(links, limit = NAMES_MAX) {
+/** @param {HTMLElement[]} links @param {number} limit @param {number} unlisted further ones without a link */
+export function listed(links, limit = NAMES_MAX, unlisted = 0) {
+  const more = Math.max(links.length - limit, 0) + unlisted;
   const shown = links.slice(0, limit).flatMap((each, index) => (index > 0 ? [", ", each] : [each]));
-  return element("span", "", ...shown, links.length > limit && ` and ${count(links.length - limit)} more`);
+  return element("span", "", ...shown, more > 0 && ` and ${count(more)} more`);
 }
 
 /** @param {string} text @param {string} tone */

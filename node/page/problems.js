@@ -7,7 +7,8 @@ import { address, badge, link, listed } from "./parts.js";
 /** @param {Problem} problem @param {number} now @param {boolean} isRisk */
 function problemItem(problem, now, isRisk) {
   const subjects = listed(problem.subjects.map(({ type, key, name }) =>
-    (type === "link" ? element("a", { href: address("topology", "", { node: key.split(" ")[0] }) }, name) : link(type, key, name))));
+    (type === "link" ? element("a", { href: address("topology", "", { node: key.split(" ")[0] }) }, name) : link(type, key, name))),
+  undefined, problem.unlisted);
   const age = now - problem.since_us;
   return element("li", { class: `${isRisk ? "risk" : "problem"} ${problem.severity}`, "data-kind": problem.kind },
     element("div", "headline", badge(isRisk ? "risk" : problem.severity, problem.severity),

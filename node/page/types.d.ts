@@ -17,7 +17,7 @@ interface Named { id: string; name: string }
 interface Subject { type: string; name: string; key: string }
 interface Problem {
   kind: string; severity: string; title: string; cause: string; remedy: string; since_us: number;
-  subjects: Subject[]; related: Subject[];
+  subjects: Subject[]; related: Subject[]; unlisted: number;
 }
 interface Health {
   state: string; surveyed_us: number; surveyor: Named; problems: Problem[]; risks: Problem[];
@@ -26,6 +26,10 @@ interface Health {
 
 interface Store { state: string; bytes: number; disk_free: number; disk_total: number }
 interface OutboxTopic { topic: string; events: number; bytes: number; age_us: number; obstacle: string }
+interface DeviceRow extends Named {
+  state: string; last_contact_us: Figure; parent: Named | null; version: string; key: string; key_state: string;
+  outbox: { events: number; bytes: number; stuck: boolean } | null; invited_as: string; first_name: string;
+}
 interface NodeRow extends Named {
   kind: string; state: string; since_us: number; site: string; version: string; addresses: string[];
   replicas: number; published_per_s: Figure; sent_bytes_per_s: Figure; store?: Store;
@@ -109,6 +113,7 @@ interface Routes {
   queues: { queues: QueueDetails[] };
   groups: { groups: GroupDetails[] };
   gateways: { gateways: GatewayRow[] };
+  devices: { devices: DeviceRow[]; total: Figure; next: string; key: string };
   members: { members: Member[] };
   clients: { clients: GatewayClient[] };
   messages: { complete: boolean; items: Item[] };

@@ -4,6 +4,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,9 @@ enum class Right : std::uint8_t { publish, subscribe, administer };
 // subscription, a wildcard also matches the first level "boato".
 [[nodiscard]] bool pattern_covers(std::string_view granted, std::string_view wanted);
 
+// The pattern of the names that both match. Empty if there are none.
+[[nodiscard]] std::optional<std::string> common_pattern(std::string_view one, std::string_view other);
+
 struct Rights {
   std::array<std::vector<std::string>, 3> patterns;  // by Right
   std::uint64_t expires_us = 0;
@@ -25,6 +29,14 @@ struct Rights {
   }
   // It ignores the expiry.
   [[nodiscard]] bool covers(Right right, std::string_view wanted) const;
+  // Whether some name of the pattern may be published or subscribed to. It ignores the expiry.
+  [[nodiscard]] bool overlaps(std::string_view pattern) const;
+  // Each pattern is followed by a line feed.
+  [[nodiscard]] std::string lines_of(Right right) const;
 };
+
+// Reads the results of lines_of(). Empty if one of them is malformed.
+[[nodiscard]] std::optional<Rights> read_rights(const std::array<std::string_view, 3>& lines,
+                                                std::uint64_t expires_us);
 
 }  // namespace boato

@@ -6,6 +6,9 @@
 
 namespace boato {
 [[noreturn]] void check_failed(const char* claim, const char* file, int line) noexcept;
+// Throws std::bad_alloc, or ends the program in a build without exceptions.
+[[noreturn]] void out_of_memory();
+
 }  // namespace boato
 
 // Always on: a claim about our own code that costs O(1).

@@ -41,6 +41,9 @@ class Rng {
     return next() % n;
   }
 
+  // The same for a place in a container.
+  constexpr std::size_t index(std::size_t size) { return static_cast<std::size_t>(below(size)); }
+
   // True with probability p.
   constexpr bool chance(double p) { return static_cast<double>(next() >> 11) * 0x1.0p-53 < p; }
 
@@ -53,7 +56,7 @@ class Rng {
 
   template <class T>
   constexpr void shuffle(std::span<T> items) {
-    for (std::size_t i = items.size(); i > 1; --i) std::swap(items[i - 1], items[below(i)]);
+    for (std::size_t i = items.size(); i > 1; --i) std::swap(items[i - 1], items[index(i)]);
   }
 
   // An independent generator for a named part of the world.

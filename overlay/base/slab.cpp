@@ -25,7 +25,7 @@ Slab* SlabPool::make_exact(std::size_t bytes) {
   BOATO_CHECK(bytes <= (std::size_t{1} << 30));
   const auto capacity = static_cast<std::uint32_t>(bytes);
   void* memory = std::malloc(sizeof(Slab) + capacity);
-  if (!memory) throw std::bad_alloc{};
+  if (!memory) out_of_memory();
   return new (memory) Slab{nullptr, 1, capacity};
 }
 

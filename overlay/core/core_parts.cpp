@@ -17,7 +17,13 @@ CoreParts::CoreParts(const CoreConfig& config, const Self& self, SlabPool& slabs
   addressee.set_attributes(self.attributes);
 }
 
+// Each frame that has waited for access rules is a step of its own.
 void CoreParts::finish_step(Time now) {
+  pass_on_changes(now);
+  while (router.route_gated(now)) pass_on_changes(now);
+}
+
+void CoreParts::pass_on_changes(Time now) {
   last_step_ = now;
   peer.update_isolation(now);
   do {
@@ -30,6 +36,7 @@ void CoreParts::finish_step(Time now) {
     leases.on_active_changed(now);
     fleet.outages().on_neighbours_changed(now);
   }
+  router.key_exchange().finish_step(now);
   names.finish_step(now);
   record_feed.finish_step(now);
   follower.apply_changes(now);
@@ -37,6 +44,7 @@ void CoreParts::finish_step(Time now) {
   outbox.finish_step(now);
   sponsor.finish_step(now);
   if (peer.self.is_leaf()) uplink.finish_step(now);
+  access.finish_step(now);
   links.report_deaths(now);
   links.pace_dials(now);
 }
@@ -48,8 +56,11 @@ void CoreParts::prepare_effects() {
   }
   // The relays take the frames of relayed links, so all other work on frames comes first.
   for (;;) {
+    access.gate().hold_sends(last_step_);
+    access.finish_step(last_step_);
     digests.collect(last_step_, peer.fx);
     peer.casts.tell_with_other_frames(peer.fx);
+    access.guard().withhold(last_step_);
     withhold_unreadable(last_step_, peer, topics);
     withhold_from_older_peers(peer);
     join_history_frames(peer);
@@ -63,7 +74,7 @@ void CoreParts::prepare_effects() {
 
 bool CoreParts::has_effects() const {
   return !peer.fx.empty() || links.has_granted_dials() || storage.pending() || topics.sequencers_due() ||
-         relays.has_work();
+         relays.has_work() || access.gate().has_ready_sends();
 }
 
 void CoreParts::apply_link_events(Time now) {
@@ -84,21 +95,22 @@ void CoreParts::apply_link_events(Time now) {
 }
 
 void CoreParts::add_link(Time now, const LinkUp& up) {
-  if (!access.admit(now, up)) {
-    links.refuse(now, up);
+  if (const CloseReason why = access.admit(now, up); why != CloseReason::none) {
+    links.refuse(now, up, why);
     return finish_step(now);
   }
   identities.before_link_up(now, up);
   const LinkInfo* old = peer.links.find(up.peer);
-  const LinkId replaced = old && old->leads_to_leaf() ? old->id : LinkId{};
+  const auto replaced = old && old->leads_to_leaf() ? std::optional{*old} : std::nullopt;
   const auto link = links.on_link_up(now, up);
   if (!link) return;
-  if (replaced != LinkId{}) sponsor.on_link_down(now, replaced, up.peer);
-  access.on_link_up(*link);
+  if (replaced) sponsor.on_link_down(now, *replaced, CloseReason::duplicate);
+  access.on_link_up(now, *link);
   fleet.on_link_up(now, up, *link);
   introductions.on_link_up(*link);
   anti_entropy.on_link_up(*link);
   views.on_link_up(*link);
+  router.key_exchange().on_link_up(*link);
   finish_step(now);
 }
 
@@ -106,7 +118,7 @@ bool CoreParts::remove_link(Time now, LinkId link, CloseReason why) {
   const LinkInfo* ending = peer.links.find(link);
   if (!ending) return false;
   const LinkInfo ended = *ending;
-  if (ended.leads_to_leaf()) sponsor.on_link_down(now, link, ended.peer);
+  if (ended.leads_to_leaf()) sponsor.on_link_down(now, ended, why);
   digests.on_link_down(link, peer.fx);
   links.on_link_down(now, link, why);
   fleet.on_link_down(now, ended, why);
@@ -125,7 +137,7 @@ Time CoreParts::next_deadline() const {
                    peer.directory.next_deadline(), peer.reconciler.next_deadline(),
                    router.repairs().next_deadline(), peer.cache.next_deadline(), storage.next_deadline(),
                    relays.next_deadline(), fleet.next_deadline(), opener.next_deadline(),
-                   digests.next_deadline()});
+                   digests.next_deadline(), missing_leaves.next_deadline()});
 }
 
 void CoreParts::on_deadline(Time now) {
@@ -146,6 +158,7 @@ void CoreParts::on_deadline(Time now) {
   opener.on_deadline(now);
   anti_entropy.on_deadline(now);
   fleet.on_deadline(now);
+  missing_leaves.on_deadline(now);
   if (links.sweep_due(now)) {
     links.sweep(now);
     views.expire_requests(now);
@@ -153,6 +166,8 @@ void CoreParts::on_deadline(Time now) {
     leases.sweep(now);
     absences.sweep(now);
     router.causes().sweep(now);
+    access.sweep(now);
+    router.key_exchange().sweep(now);
     rosters.sweep_grants(now);
     fleet.sweep(now);
     if (peer.self.is_leaf())

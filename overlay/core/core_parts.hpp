@@ -2,6 +2,7 @@
 // Owns the classes of one peer, and runs the steps that involve many of them. Only PeerCore uses it.
 #pragma once
 
+#include "overlay/core/access/partial_readers.hpp"
 #include "overlay/core/delivery/absence_watch.hpp"
 #include "overlay/core/directory/directory_follower.hpp"
 #include "overlay/core/dispatch/frame_router.hpp"
@@ -72,11 +73,13 @@ class CoreParts {
   IdleStreams idle_streams{peer, topics, rosters, manager};
   Uplink uplink{peer, topics, rosters, manager, absences};
   RecordFeed record_feed{peer, names};
-  Sponsor sponsor{peer, topics, rosters, manager, record_feed};
+  MissingLeaves missing_leaves{peer, topics, rosters};
+  Sponsor sponsor{peer, topics, rosters, manager, record_feed, missing_leaves};
   LinkManager links{peer, relays, topics, rosters, absences};
   DirectMessages direct{peer, topics};
   LocalReplicas local_replicas{peer, topics, storage};
-  AccessGossip access{peer};
+  AccessGossip access{peer, topics};
+  mutable PartialReaders partial_readers{peer};  // a cache
   FrameRouter router{peer,           topics, storage,     replicas,      readers,    delivery, rosters,
                      reconfigurator, survey, views,       introductions, identities, checks,   anti_entropy,
                      names,          leases, links,       relays,        direct,     access,   fleet,
@@ -84,6 +87,8 @@ class CoreParts {
   Addressee addressee;
 
  private:
+  void pass_on_changes(Time now);
+
   Time last_step_{}, last_begun_{};
   Time expected_deadline_ = never;  // a much later on_deadline means that the process was suspended
 };

@@ -19,6 +19,11 @@ enum class CloseReason : std::uint8_t {
   protocol = 7,   // malformed bytes, or a bad signature
   slow = 8,       // lagging without progress, or control over its budget
   denied = 9,     // not admitted
+  // only to the holder of a ticket:
+  ticket_invalid = 10,  // forged, or for another key or network
+  ticket_expired = 11,
+  ticket_issuer = 12,  // its issuer is unknown or denied, or its grant has ended
+  ticket_limit = 13,   // it uses too many topics
   // local only, never sent:
   handshake_failed = 64,  // other network, wrong key, open against closed
   wrong_peer = 65,        // not the id that was dialled
@@ -39,6 +44,10 @@ enum class CloseReason : std::uint8_t {
     case CloseReason::protocol: return "protocol";
     case CloseReason::slow: return "slow";
     case CloseReason::denied: return "denied";
+    case CloseReason::ticket_invalid: return "ticket_invalid";
+    case CloseReason::ticket_expired: return "ticket_expired";
+    case CloseReason::ticket_issuer: return "ticket_issuer";
+    case CloseReason::ticket_limit: return "ticket_limit";
     case CloseReason::handshake_failed: return "handshake_failed";
     case CloseReason::wrong_peer: return "wrong_peer";
     case CloseReason::self: return "self";

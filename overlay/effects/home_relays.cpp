@@ -16,7 +16,12 @@ bool accepts_no_connections(const Self& self, const LinkTable& links) {
 
 wire::RelayHints home_relays(const Self& self, const LinkTable& links) {
   wire::RelayHints homes;
-  if (const LinkInfo* parent = links.parent()) homes.push_back({parent->peer, parent->addresses});
+  if (const LinkInfo* parent = links.parent()) {
+    wire::RelayHint home{parent->peer, parent->addresses};
+    // Nodes refuse a holder's entry that names an address, because it could make members dial any host.
+    if (self.holds_ticket) home.addresses = {};
+    homes.push_back(home);
+  }
   if (self.is_leaf() || !accepts_no_connections(self, links)) return homes;
   for (const bool crowded : {false, true})
     for (const LinkInfo& link : links.all())

@@ -72,6 +72,8 @@ LinkInfo& LinkTable::add(const LinkUp& up, Time now) {
   info.other_host = up.other_host;
   info.remote = up.remote;
   info.relays = up.relays;
+  info.is_keyless = up.is_keyless;
+  keyless_ += up.is_keyless ? 1 : 0;
   leaves_ += info.leads_to_leaf() ? 1 : 0;
   return *links_.insert(links_.begin() + at, info);
 }
@@ -80,6 +82,7 @@ void LinkTable::remove(LinkId id) {
   const std::size_t at = index_of(id);
   BOATO_CHECK(at < ids_.size() && ids_[at] == id);
   ++revision_;
+  keyless_ -= links_[at].is_keyless ? 1 : 0;
   leaves_ -= links_[at].leads_to_leaf() ? 1 : 0;
   std::erase_if(by_place_, [&](const Placed& p) { return p.link == id; });
   ids_.erase(ids_.begin() + static_cast<std::ptrdiff_t>(at));

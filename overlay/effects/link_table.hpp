@@ -37,6 +37,8 @@ struct LinkUp {
   std::vector<std::byte> attributes{};
   bool punched = false;      // both ends have connected at once, through their NATs
   bool interleaves = false;  // Frames of different topics may overtake each other.
+  bool is_keyless = false;   // The handshake has proved no network key, because one end holds a ticket.
+  std::vector<std::byte> ticket{};  // that the other end has presented
 };
 
 // What waits at this end of a link, as its host tells it.
@@ -80,6 +82,7 @@ struct LinkInfo {
 
   bool peer_receiving = false;  // The other end of this relayed link reports a slow transfer.
   bool is_parent = false;       // This peer is a leaf, and the other end is its parent.
+  bool is_keyless = false;      // as in LinkUp
   Duration keep_alive{0};       // of the leaf at either end; 0: neither end is one
   [[nodiscard]] bool was_accepted_directly() const { return relays == 0 && !dialed && !punched; }
   [[nodiscard]] bool leads_to_leaf() const { return (flags & wire::flag_leaf) != 0; }
@@ -104,7 +107,8 @@ class LinkTable {
   [[nodiscard]] std::span<const LinkInfo> all() const { return links_; }  // by rising LinkId
   [[nodiscard]] std::size_t size() const { return links_.size(); }
   [[nodiscard]] std::uint64_t revision() const { return revision_; }  // rises when a link comes or goes
-  [[nodiscard]] std::size_t index_of(LinkId id) const;                // in all(), or where it would be
+  [[nodiscard]] bool has_keyless() const { return keyless_ > 0; }
+  [[nodiscard]] std::size_t index_of(LinkId id) const;  // in all(), or where it would be
 
   // A slow transfer takes the topic's events to that link's peer, or brings some to this peer.
   [[nodiscard]] bool is_sending(TopicTag topic, const LinkInfo& to) const;
@@ -134,7 +138,7 @@ class LinkTable {
   std::vector<LinkId> ids_;       // the same ids, dense: finding touches few cache lines
   std::vector<Placed> by_place_;  // by place
   std::uint64_t revision_ = 0;
-  std::size_t leaves_ = 0;
+  std::size_t leaves_ = 0, keyless_ = 0;
   LinkId parent_;
 };
 

@@ -21,4 +21,11 @@ std::vector<std::byte> sign_peer_record(const Self& self, const wire::AddressLis
   return {whole.begin(), whole.end()};
 }
 
+std::vector<std::byte> sign_anonymous_record(const Self& self) {
+  Self anonymous = self;
+  anonymous.name = {};
+  anonymous.attributes = {};
+  return sign_peer_record(anonymous, {}, 1);
+}
+
 }  // namespace boato

@@ -11,5 +11,7 @@ namespace boato {
 
 [[nodiscard]] std::vector<std::byte> sign_peer_record(const Self& self, const wire::AddressList& addresses,
                                                       std::uint64_t version);
+// For a link without the network key. It has only the flags.
+[[nodiscard]] std::vector<std::byte> sign_anonymous_record(const Self& self);
 
 }  // namespace boato

@@ -12,6 +12,13 @@
 
 namespace boato {
 
+// Every peer of the WebAssembly build is a leaf. Its compiler can then leave out what only other peers do.
+#ifdef __wasm__
+inline constexpr bool builds_only_leaves = true;
+#else
+inline constexpr bool builds_only_leaves = false;
+#endif
+
 // What a peer is in the node register.
 enum class NodeRole : std::uint8_t {
   program,  // It has no record, and is a replica only while the overlay has no storage node.
@@ -32,11 +39,12 @@ struct Self {
   const Crypto* crypto = nullptr;
   const SignSecret* secret = nullptr;
   NodeRole role = NodeRole::program;
-  bool has_folder = false;  // its owner stores PeerCore::saved_fleet()
+  bool has_folder = false;    // its owner stores PeerCore::saved_fleet()
+  bool holds_ticket = false;  // a leaf without the network key
   std::string_view release, key_prints;
   std::uint64_t started_us = 0;  // wall-clock time when protocol time was zero: information only, never order
 
-  [[nodiscard]] bool is_leaf() const { return (flags & wire::flag_leaf) != 0; }
+  [[nodiscard]] bool is_leaf() const { return builds_only_leaves || (flags & wire::flag_leaf) != 0; }
   [[nodiscard]] std::uint64_t wall_us(Time now) const {
     return started_us + static_cast<std::uint64_t>(std::max<std::int64_t>(now.time_since_epoch().count(), 0));
   }

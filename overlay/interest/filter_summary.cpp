@@ -83,7 +83,7 @@ bool FilterSummary::Shape::matches(const Subject& event, std::size_t& steps) con
     Value value = find(event, {key.name, key.reserved});
     if (std::holds_alternative<std::monostate>(value)) return false;
     if (const auto* string = std::get_if<std::string_view>(&value); string && key.prefix > 0)
-      value = string->substr(0, key.prefix);
+      value = string->substr(0, static_cast<std::size_t>(std::min<std::uint64_t>(key.prefix, SIZE_MAX)));
     hash = hash_summary_value(hash, value);
   }
   const auto found = std::ranges::equal_range(hashes, static_cast<std::uint32_t>(hash));

@@ -20,7 +20,7 @@ class FlowTurns {
     const bool reliable = waits(waiting, Flow::reliable), unreliable = waits(waiting, Flow::unreliable);
     const bool data = reliable || unreliable, repair = waits(waiting, Flow::repair);
     others_wait_ = data || repair;
-    if (waits(waiting, Flow::control) && (!others_wait_ || control_credit_ > 0)) return Flow::control;
+    if (is_control_next(waiting)) return Flow::control;
     if (!others_wait_) return std::nullopt;
     if (data != repair) {
       deficit_ = {};
@@ -32,6 +32,11 @@ class FlowTurns {
     if (group_ == 1) return Flow::repair;
     if (reliable && unreliable) return last_data_ == Flow::reliable ? Flow::unreliable : Flow::reliable;
     return reliable ? Flow::reliable : Flow::unreliable;
+  }
+
+  // Whether pick() would return control.
+  [[nodiscard]] bool is_control_next(const Waiting& waiting) const {
+    return waits(waiting, Flow::control) && (control_credit_ > 0 || std::ranges::count(waiting, true) == 1);
   }
 
   // `bytes` of the flow that was picked have been sealed.

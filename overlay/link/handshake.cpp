@@ -17,13 +17,16 @@ constexpr std::string_view signature_label{"boato/1 link\0", 13};
 
 using Preface = std::array<std::byte, preface_bytes>;
 
-Preface make_preface(bool closed) {
+constexpr std::size_t pattern_at = 6;
+constexpr std::uint8_t closed_pattern = 1, ticket_pattern = 2;
+
+Preface make_preface(bool closed, bool is_keyless) {
   Preface preface{};
   ByteWriter writer{preface};
   writer.bytes(bytes(magic));
   writer.be(preface_version);
   writer.be(suite);
-  writer.be(static_cast<std::uint8_t>(closed));
+  writer.be(is_keyless ? ticket_pattern : static_cast<std::uint8_t>(closed));
   writer.be(std::uint8_t{0});
   return preface;
 }
@@ -54,6 +57,10 @@ SignedBytes signed_bytes(bool by_initiator, const NetworkId& network, const Key3
 
 }  // namespace
 
+bool announces_network_key(Bytes first_bytes) {
+  return first_bytes.size() > pattern_at && first_bytes[pattern_at] == std::byte{closed_pattern};
+}
+
 Handshake::Handshake(const LinkSetup& setup, bool initiator, const Key32& ephemeral,
                      std::optional<PeerId> expected)
     : crypto_{setup.crypto},
@@ -64,15 +71,19 @@ Handshake::Handshake(const LinkSetup& setup, bool initiator, const Key32& epheme
       previous_key_{setup.previous_key},
       features_{setup.features},
       own_record_(setup.peer_record.begin(), setup.peer_record.end()),
+      keyless_record_(setup.keyless_record.begin(), setup.keyless_record.end()),
+      own_ticket_(setup.ticket.begin(), setup.ticket.end()),
+      keyless_{setup.keyless},
       expected_{expected},
       ephemeral_{ephemeral},
       initiator_{initiator} {
-  BOATO_CHECK(own_record_.size() <= peer_record_bytes_max);
+  BOATO_CHECK(own_record_.size() + own_ticket_.size() <= peer_record_bytes_max);
+  if (keyless_ == LinkSetup::Keyless::always) use_no_key();
   if (!initiator) {
     await(preface_bytes);
     return;
   }
-  const Preface preface = make_preface(network_key_.has_value());
+  const Preface preface = make_preface(network_key_.has_value(), peer_.is_keyless);
   peer_.previous_key = setup.dial_with_previous && previous_key_;
   noise_.emplace(start(preface, peer_.previous_key ? previous_key_ : network_key_));
   buffer_.assign(preface.begin(), preface.end());
@@ -85,6 +96,15 @@ Handshake::~Handshake() {
   wipe(ephemeral_.data(), ephemeral_.size());
   if (network_key_) wipe(network_key_->data(), network_key_->size());
   if (previous_key_) wipe(previous_key_->data(), previous_key_->size());
+}
+
+void Handshake::use_no_key() {
+  peer_.is_keyless = true;
+  for (std::optional<Key32>* key : {&network_key_, &previous_key_}) {
+    if (*key) wipe((*key)->data(), sizeof(Key32));
+    key->reset();
+  }
+  if (!keyless_record_.empty()) own_record_ = keyless_record_;
 }
 
 NoiseHandshake Handshake::start(Bytes preface, const std::optional<Key32>& network_key) const {
@@ -126,6 +146,7 @@ CloseReason Handshake::receive(Bytes& wire, Time now) {
     } else if (need_ == 2) {
       const std::size_t length = get_be<std::uint16_t>(buffer_.data());
       const bool knock = !initiator_ && !noise_;
+      if (initiator_ && length == get_be<std::uint16_t>(busy_answer.data())) return CloseReason::full;
       if (length < 32 || length > (knock ? knock_bytes_max : handshake_message_bytes_max))
         return CloseReason::handshake_failed;
       if (buffer_.size() < 2 + length) buffer_.resize(2 + length);
@@ -140,7 +161,9 @@ CloseReason Handshake::receive(Bytes& wire, Time now) {
 }
 
 CloseReason Handshake::on_preface() {
-  const Preface ours = make_preface(network_key_.has_value());
+  if (keyless_ == LinkSetup::Keyless::accepted && buffer_[pattern_at] == std::byte{ticket_pattern})
+    use_no_key();
+  const Preface ours = make_preface(network_key_.has_value(), peer_.is_keyless);
   if (std::memcmp(buffer_.data(), ours.data(), magic.size()) != 0) return CloseReason::handshake_failed;
   if (std::memcmp(buffer_.data() + 4, ours.data() + 4, 2) != 0) return CloseReason::handshake_failed;
   if (std::memcmp(buffer_.data() + 6, ours.data() + 6, 2) != 0)
@@ -151,7 +174,7 @@ CloseReason Handshake::on_preface() {
 }
 
 CloseReason Handshake::on_knock(Bytes message, Time now) {
-  const Preface preface = make_preface(network_key_.has_value());
+  const Preface preface = make_preface(network_key_.has_value(), peer_.is_keyless);
   // The payload is empty in version 1. A longer one is accepted and ignored.
   std::array<std::byte, knock_bytes_max> ignored;
   const auto read = [&](const std::optional<Key32>& key) {
@@ -185,7 +208,7 @@ CloseReason Handshake::on_identity(Bytes message) {
   reader.array(signature);
   peer_.incarnation = Incarnation{reader.be<std::uint64_t>()};
   peer_.features = reader.be<std::uint64_t>();
-  reader.bytes(reader.be<std::uint16_t>());  // certificates: none in version 1
+  const Bytes ticket = reader.bytes(reader.be<std::uint16_t>());
   const Bytes record = reader.bytes(reader.be<std::uint16_t>());
   if (!reader.done()) return CloseReason::handshake_failed;
 
@@ -195,12 +218,14 @@ CloseReason Handshake::on_identity(Bytes message) {
     return peer_.incarnation == identity_->incarnation ? CloseReason::self : CloseReason::duplicate;
   if (expected_ && peer_.id != *expected_) return CloseReason::wrong_peer;
   peer_record_.assign(record.begin(), record.end());
+  if (peer_.is_keyless) peer_ticket_.assign(ticket.begin(), ticket.end());
   in_ = out_ = sent_ = 0;
   if (initiator_ && !write_message(true)) return CloseReason::handshake_failed;
   return CloseReason::none;
 }
 
 bool Handshake::write_message(bool with_identity) {
+  has_exchanged_keys_ = with_identity;
   const std::size_t begin = out_;
   buffer_.resize(begin + 2 + handshake_message_bytes_max);
   std::byte* message = buffer_.data() + begin + 2;
@@ -218,7 +243,8 @@ bool Handshake::write_message(bool with_identity) {
     payload.bytes(view(signature));
     payload.be(identity_->incarnation.raw());
     payload.be(features_);
-    payload.be(std::uint16_t{0});
+    payload.be(static_cast<std::uint16_t>(own_ticket_.size()));
+    payload.bytes(own_ticket_);
     payload.be(static_cast<std::uint16_t>(own_record_.size()));
     payload.bytes(own_record_);
     BOATO_CHECK(payload.ok());
@@ -233,6 +259,7 @@ bool Handshake::write_message(bool with_identity) {
 PeerHello Handshake::hello() const {
   PeerHello hello = peer_;
   hello.record = peer_record_;
+  hello.ticket = peer_ticket_;
   hello.we_dialed = initiator_;
   std::memcpy(hello.link_tag.data(), noise_->h().data(), hello.link_tag.size());
   return hello;

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 // The beginning of a link: who is there, and the keys of both directions.
 //
-//   preface    "BOAT" | version u8 = 1 | suite u8 = 1 | pattern u8 (0 open, 1 closed) | 0 initiator, in clear
-//   message 1  length u16 | e                                  32 B, closed networks 48 B: an authenticated
-//   knock message 2  length u16 | e, ee, s, es | identity payload    the responder's message 3  length u16 |
-//   s, se, (psk) | identity payload    the initiator's CONFIRM    the first record, from the responder
-//   (link.hpp)
+//   preface    "BOAT" | version u8 = 1 | suite u8 = 1 | pattern u8 (0 open, 1 closed, 2 ticket) | 0
+//   initiator, in clear message 1  length u16 | e                                  32 B, closed networks 48
+//   B: an authenticated knock message 2  length u16 | e, ee, s, es | identity payload    the responder's
+//   message 3  length u16 | s, se, (psk) | identity payload    the initiator's CONFIRM    the first record,
+//   from the responder (link.hpp)
 //
 //   identity payload  format u8 = 1 | peer id 32 | signature 64 | incarnation u64 | features u64
 //                     | cert_len u16 | certs | record_len u16 | peer record
 //
-// Closed networks speak Noise_XXpsk0+psk3, open ones Noise_XX: no third, no fallback, no negotiation. The
-// signature covers the Noise hash just before the payload, so it needs no date and proves the identity for
-// this handshake alone. Whatever goes wrong before CONFIRM is answered with silence.
+// Closed networks speak Noise_XXpsk0+psk3, and open ones Noise_XX, with no fallback and no negotiation. A
+// link with the holder of a ticket also uses Noise_XX, and `certs` holds the ticket. The signature covers the
+// Noise hash just before the payload, so it needs no date and proves the identity for this handshake alone.
+// Whatever goes wrong before CONFIRM is answered with silence, unless the responder only lacks capacity.
 #pragma once
 
 #include "overlay/effects/close_reason.hpp"
@@ -31,6 +32,11 @@ inline constexpr std::size_t identity_payload_bytes = 1 + 32 + 64 + 8 + 8 + 2 + 
 inline constexpr std::size_t peer_record_bytes_max =
     handshake_message_bytes_max - 32 - (32 + seal_tag_bytes) - seal_tag_bytes - identity_payload_bytes;
 static_assert(peer_record_bytes_max == 1187);
+// In place of message 2: the responder has no capacity now. It is not authenticated, and proves nothing.
+inline constexpr std::array<std::byte, 2> busy_answer{std::byte{0}, std::byte{1}};
+
+// Whether these first bytes of a connection begin a handshake that will prove the network key.
+[[nodiscard]] bool announces_network_key(Bytes first_bytes);
 
 class Handshake {
  public:
@@ -53,9 +59,11 @@ class Handshake {
   }
 
   [[nodiscard]] bool first_byte_seen() const { return first_byte_seen_; }
+  [[nodiscard]] bool has_exchanged_keys() const { return has_exchanged_keys_; }
 
  private:
   NoiseHandshake start(Bytes preface, const std::optional<Key32>& network_key) const;
+  void use_no_key();
   CloseReason on_preface();
   CloseReason on_knock(Bytes message, Time now);
   CloseReason on_identity(Bytes message);
@@ -68,11 +76,12 @@ class Handshake {
   NetworkId network_;
   std::optional<Key32> network_key_, previous_key_;
   std::uint64_t features_;
-  std::vector<std::byte> own_record_, peer_record_;
+  std::vector<std::byte> own_record_, peer_record_, keyless_record_, own_ticket_, peer_ticket_;
+  LinkSetup::Keyless keyless_;
   std::optional<PeerId> expected_;
   Key32 ephemeral_;
   bool initiator_;
-  bool preface_seen_ = false, first_byte_seen_ = false;
+  bool preface_seen_ = false, first_byte_seen_ = false, has_exchanged_keys_ = false;
 
   std::optional<NoiseHandshake> noise_;
   PeerHello peer_;

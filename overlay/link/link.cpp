@@ -23,14 +23,16 @@ constexpr std::uint16_t close_code(CloseReason reason) {
   return value > 0 && value < local_reasons_from ? value : static_cast<std::uint16_t>(CloseReason::protocol);
 }
 constexpr CloseReason close_reason(std::uint16_t code) {
-  return code > 0 && code <= static_cast<std::uint16_t>(CloseReason::denied) ? static_cast<CloseReason>(code)
-                                                                             : CloseReason::protocol;
+  return code > 0 && code <= static_cast<std::uint16_t>(CloseReason::ticket_limit)
+             ? static_cast<CloseReason>(code)
+             : CloseReason::protocol;
 }
 
 // Each whole part renews the deadline. A thin link keeps it, and a peer that trickles bytes does not.
 constexpr std::size_t record_part_bytes = 2048, frame_part_bytes = 16384;
 
 constexpr std::size_t kinds_per_lane = 8;
+constexpr std::size_t acknowledgement_bytes = 8 + 4, reported_progress_bytes_min = 1024;
 
 // Other frames of the repair class rely on their order across topics: TRIMMED precedes the pages of an order
 // channel.
@@ -52,6 +54,8 @@ Link::Link(const LinkSetup& setup, Role role, const Key32& ephemeral_entropy, Ti
       role_{role},
       created_{now},
       last_received_{now},
+      now_{now},
+      asked_at_{now},
       handshake_{std::make_unique<Handshake>(setup, role == Role::initiator, ephemeral_entropy, expected)},
       tx_{*setup.crypto, setup.limits.rekey_every},
       rx_{*setup.crypto, setup.limits.rekey_every} {
@@ -79,6 +83,7 @@ void Link::start_records() {
     rx_.use(*crypto_->aes);
   }
   interleaves_ = (handshake_->common_features() & feature_interleaving) != 0;
+  acknowledges_ = (handshake_->common_features() & feature_acknowledgements) != 0;
   peer_id_ = handshake_->hello().id;
   up_ = confirm_waits_ = !initiator;
 }
@@ -136,7 +141,12 @@ Link::Opened Link::open_record(Bytes sealed, std::size_t& stream) {
   ++counters_.records_in;
   counters_.rekeys_in = rx_.rekeys();
 
-  const auto kind = static_cast<RecordKind>(*at);
+  const bool asks = acknowledges_ && (*at & record_asks) != std::byte{0};
+  if (asks) {
+    acknowledgement_waits_ = true;
+    asked_at_ = now_;
+  }
+  const auto kind = static_cast<RecordKind>(asks ? *at & ~record_asks : *at);
   const Bytes data{at + 1, plain - 1};
   const std::size_t lane = static_cast<std::size_t>(kind) / kinds_per_lane,
                     flow = static_cast<std::size_t>(kind) % kinds_per_lane;
@@ -155,7 +165,26 @@ Link::Opened Link::open_record(Bytes sealed, std::size_t& stream) {
     return Opened::flow;
   }
   guessed.cancel();
+  return on_link_record(kind, data);
+}
+
+// A record that carries no frames.
+Link::Opened Link::on_link_record(RecordKind kind, Bytes data) {
   if (kind == RecordKind::padding) return Opened::skipped;
+  if (acknowledges_ && kind == RecordKind::acknowledgement && data.size() >= acknowledgement_bytes) {
+    const auto received = get_be<std::uint64_t>(data.data());
+    if (received > counters_.wire_bytes_out) return end(CloseReason::protocol), Opened::over;
+    window_.on_acknowledgement(now_, received, get_be<std::uint32_t>(data.data() + sizeof received));
+    return Opened::skipped;
+  }
+  if (acknowledges_ && kind == RecordKind::probe && data.size() >= 2) {
+    probe_.on_probe(get_be<std::uint16_t>(data.data()));
+    return Opened::skipped;
+  }
+  if (acknowledges_ && kind == RecordKind::probe_answer) {
+    probe_.on_answer(now_);
+    return Opened::skipped;
+  }
   if (kind == RecordKind::close && data.size() >= 2) {
     peer_closed_ = true;
     end(close_reason(get_be<std::uint16_t>(data.data())));
@@ -234,6 +263,7 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
       break;
   }
   if (flow != Flow::control) meter_.on_sent(topic);
+  now_ = std::max(now_, now);
   load_.set_time(now);
   // A topic with its own share counts when its bytes leave, which on a full link is much later.
   if (share == TopicTag{}) load_.on_frame(topic, size);
@@ -254,10 +284,18 @@ FlowTurns::Waiting Link::waiting() const {
   return result;
 }
 
+// Control passes a closed window within its share of the link, so that a peer that waits still shows life.
+bool Link::may_send_frames(std::uint64_t sealed) const {
+  const FlowTurns::Waiting flows_waiting = waiting();
+  return window_.is_open(sealed) ? std::ranges::count(flows_waiting, true) > 0
+                                 : turns_.is_control_next(flows_waiting);
+}
+
 bool Link::wants_to_send() const {
   if (over()) return false;
   if (handshake_ && !handshake_->to_send().empty()) return true;
-  return up_ && (confirm_waits_ || close_waits_ || std::ranges::any_of(waiting(), [](bool b) { return b; }));
+  return up_ && (confirm_waits_ || close_waits_ || acknowledgement_waits_ ||
+                 (probe_.wants_to_send() && !closing()) || may_send_frames(counters_.wire_bytes_out));
 }
 
 std::size_t Link::queued_bytes(Flow flow) const { return out_[index(flow)].bytes(); }
@@ -275,8 +313,60 @@ std::size_t Link::fill_control_record(std::span<std::byte> out, RecordKind kind,
   return tx_.seal(out.data(), 1 + bytes.size());
 }
 
-std::size_t Link::fill(std::span<std::byte> out) {
+std::size_t Link::fill_acknowledgement(std::span<std::byte> out) {
+  acknowledgement_waits_ = false;
+  acknowledged_in_ = counters_.wire_bytes_in;
+  std::array<std::byte, acknowledgement_bytes> data;
+  put_be(data.data(), counters_.wire_bytes_in);
+  put_be(data.data() + sizeof counters_.wire_bytes_in,
+         static_cast<std::uint32_t>((asked_at_ - created_).count()));
+  return fill_control_record(out, RecordKind::acknowledgement, data);
+}
+
+// The record's data is in place.
+std::size_t Link::seal_paced(std::span<std::byte> out, std::size_t used, std::size_t kind,
+                             std::size_t data_bytes) {
+  const std::uint64_t begin = counters_.wire_bytes_out + used;
+  const bool asks =
+      acknowledges_ && window_.on_record(now_, begin, begin + record_overhead_bytes + data_bytes);
+  out[used + 2] = static_cast<std::byte>(kind) | (asks ? record_asks : std::byte{0});
+  ++counters_.records_out;
+  return used + tx_.seal(out.data() + used, 1 + data_bytes);
+}
+
+std::size_t Link::fill_probe_records(std::span<std::byte> out, std::size_t used) {
+  while (probe_.wants_to_send() && !closing() && out.size() - used >= out_bytes_min) {
+    const auto [kind, bytes] = probe_.take(out.size() - used - record_overhead_bytes);
+    const bool is_padding = kind == RecordKind::padding;
+    if (is_padding)
+      std::memset(out.data() + used + 3, 0, bytes);
+    else
+      put_be(out.data() + used + 3, bytes);
+    used = seal_paced(out, used, static_cast<std::size_t>(kind), is_padding ? bytes : sizeof bytes);
+  }
+  return used;
+}
+
+std::size_t Link::fill_frames(std::span<std::byte> out, std::size_t used) {
+  while (out.size() - used >= out_bytes_min && may_send_frames(counters_.wire_bytes_out + used)) {
+    const Flow flow = *turns_.pick(waiting());
+    const std::size_t most =
+        acknowledges_ ? std::min(record_data_bytes_max, window_.record_bytes()) : record_data_bytes_max;
+    const std::size_t room = std::min(most, out.size() - used - record_overhead_bytes);
+    FairQueue& queue = out_[index(flow)];
+    if (used > 0 && room < most && !queue.first_fits(room)) break;  // a whole record next time
+    const auto [n, lane, through] = queue.take(out.subspan(used + 3, room), record_data_bytes_max, &load_);
+    used = seal_paced(out, used, lane * kinds_per_lane + index(flow), n);
+    turns_.charge(flow, n);
+    counters_.frames_out[index(flow)] += through;
+    counters_.flow_bytes_out[index(flow)] += n;
+  }
+  return used;
+}
+
+std::size_t Link::fill(std::span<std::byte> out, Time now) {
   if (over() || out.size() < out_bytes_min) return 0;
+  now_ = std::max(now_, now);
   std::size_t used = 0;
   if (handshake_) {
     const Bytes bytes = handshake_->to_send().first(std::min(handshake_->to_send().size(), out.size()));
@@ -288,21 +378,10 @@ std::size_t Link::fill(std::span<std::byte> out) {
     used += fill_control_record(out.subspan(used), RecordKind::confirm, view(peer_id_));
     confirm_waits_ = false;
   }
-  while (up_ && !confirm_waits_ && out.size() - used >= out_bytes_min) {
-    const auto flow = turns_.pick(waiting());
-    if (!flow) break;
-    const std::size_t room = std::min(record_data_bytes_max, out.size() - used - record_overhead_bytes);
-    FairQueue& queue = out_[index(*flow)];
-    if (used > 0 && room < record_data_bytes_max && !queue.first_fits(room))
-      break;  // a whole record next time
-    std::byte* record = out.data() + used;
-    const auto [n, lane, through] = queue.take(out.subspan(used + 3, room), record_data_bytes_max, &load_);
-    record[2] = static_cast<std::byte>(lane * kinds_per_lane + index(*flow));
-    used += tx_.seal(record, 1 + n);
-    turns_.charge(*flow, n);
-    ++counters_.records_out;
-    counters_.frames_out[index(*flow)] += through;
-    counters_.flow_bytes_out[index(*flow)] += n;
+  if (up_ && !confirm_waits_) {
+    if (acknowledgement_waits_ && out.size() - used >= out_bytes_min)
+      used += fill_acknowledgement(out.subspan(used));
+    used = fill_frames(out, fill_probe_records(out, used));
   }
   if (up_ && close_waits_ && out_[index(Flow::control)].empty() && out.size() - used >= out_bytes_min) {
     std::array<std::byte, 2> code;
@@ -321,6 +400,16 @@ void Link::close(CloseReason reason) {
   closing_ = reason;
   close_waits_ = up_;
   if (!up_) end(reason);
+}
+
+Bytes Link::turn_away() {
+  close(CloseReason::full);
+  return role_ == Role::responder && counters_.wire_bytes_out == 0 ? Bytes{busy_answer} : Bytes{};
+}
+
+bool Link::start_probe(Time now, PathProbe::Step first, std::uint16_t padding_bytes) {
+  if (acknowledges_) probe_.start(now, first, padding_bytes);
+  return acknowledges_;
 }
 
 Time Link::next_deadline() const {
@@ -355,14 +444,26 @@ Time Link::partial_since() const {
   return since;
 }
 
-bool Link::measure(Time now, std::size_t unconfirmed) {
+bool Link::measure(Time now, std::size_t before_next_hop) {
+  now_ = std::max(now_, now);
   load_.set_time(now);
   for (std::size_t stream = 0; stream < in_.size(); ++stream)
     if (const Bytes part = in_[stream].buffer.partial_frame(); !part.empty())
       meter_.on_received(now, static_cast<Flow>(stream % flows), part);
-  return meter_.on_sample(
-      now, {counters_.wire_bytes_out - unconfirmed, unconfirmed + queued_bytes(), counters_.wire_bytes_in,
-            partial_bytes() > 0, out_[index(Flow::reliable)].topics() | out_[index(Flow::repair)].topics()});
+  probe_.on_sample(now, window_.acknowledged() + counters_.wire_bytes_in);
+  const std::uint64_t sealed = counters_.wire_bytes_out;
+  // The host's count may include the framing of a lower layer.
+  const auto local = static_cast<std::size_t>(std::min<std::uint64_t>(before_next_hop, sealed));
+  const std::size_t unconfirmed = std::max(local, window_.in_flight(sealed));
+  const bool is_due = meter_.on_sample(
+      now, {sealed - unconfirmed, unconfirmed + queued_bytes(), counters_.wire_bytes_in, partial_bytes() > 0,
+            out_[index(Flow::reliable)].topics() | out_[index(Flow::repair)].topics(), local > 0,
+            unconfirmed > local});
+  // One record may need seconds on a thin link. This report of progress leaves with the core's PONG.
+  if (is_due && acknowledges_ && meter_.transfer().is_receiving && record_have_ > 0 &&
+      counters_.wire_bytes_in >= acknowledged_in_ + reported_progress_bytes_min)
+    acknowledgement_waits_ = true;
+  return is_due;
 }
 
 void Link::trim() {

@@ -4,8 +4,9 @@
 // holds up control for one record at most.
 //
 //   wire     preface and messages 1-3 (handshake.hpp), then records: length u16 || sealed( kind u8 || bytes )
-//   kinds    0-3 bytes of a flow class, 4 CLOSE(code u16), 5 CONFIRM(initiator's id), 6 padding;
-//            a further lane of a flow class adds 8 times its number
+//   kinds    0-3 bytes of a flow class, 4 CLOSE(code u16), 5 CONFIRM(initiator's id), 6 padding,
+//            7 ACK(received u64, clock u32), 12 PROBE(padding u16), 13 PROBE_ANSWER;
+//            a further lane of a flow class adds 8 times its number, and a request for an ACK adds 128
 //   frames   length u32 || frame, back to back in the stream of their class
 //
 // Knows keys, records, frames and budgets; does not know what a frame means, sockets, or other links.
@@ -21,9 +22,12 @@
 #include "overlay/link/link_config.hpp"
 #include "overlay/link/link_load.hpp"
 #include "overlay/link/list_room.hpp"
+#include "overlay/link/path_probe.hpp"
 #include "overlay/link/record_cipher.hpp"
+#include "overlay/link/send_window.hpp"
 #include "overlay/link/transfer_meter.hpp"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 #include <optional>
@@ -71,8 +75,9 @@ class Link {
 
   // Seals as many whole records as fit into `out`, handshake bytes first. Returns the bytes written; 0 =
   // nothing to send, or `out` is smaller than 64 B. A buffer of 64 KiB that stays warm in the cache serves
-  // all links of a host.
-  std::size_t fill(std::span<std::byte> out);
+  // all links of a host. Without `now`, the last time that the link was given counts.
+  std::size_t fill(std::span<std::byte> out, Time now = Time{});
+  // False while frames only wait for the peer's acknowledgement. Ask again after receive() and measure().
   [[nodiscard]] bool wants_to_send() const;
   [[nodiscard]] std::size_t queued_bytes(Flow flow) const;
   [[nodiscard]] std::size_t queued_bytes() const;
@@ -80,6 +85,9 @@ class Link {
   // Queues CLOSE behind the control frames that wait; other classes are not sent any more. On a link that is
   // not up nothing is told. The host sends until wants_to_send() is false and ends the connection.
   void close(CloseReason reason);
+  // Ends an incoming handshake for lack of capacity. Returns the bytes that tell the dialler so, or none if
+  // the handshake has been answered already.
+  [[nodiscard]] Bytes turn_away();
   [[nodiscard]] bool closing() const { return closing_ != CloseReason::none; }
 
   // The handshake, or the next part of a record or a frame, must arrive by then; `never` when none is under
@@ -89,6 +97,8 @@ class Link {
   CloseReason on_deadline(Time now);
 
   [[nodiscard]] bool up() const { return up_; }
+  // False while the handshake has cost this end no key exchange.
+  [[nodiscard]] bool has_exchanged_keys() const { return !handshake_ || handshake_->has_exchanged_keys(); }
   [[nodiscard]] bool over() const { return over_ != CloseReason::none; }
   [[nodiscard]] CloseReason over_reason() const { return over_; }
   [[nodiscard]] bool peer_closed() const {
@@ -102,9 +112,14 @@ class Link {
   [[nodiscard]] std::size_t partial_bytes() const;
   [[nodiscard]] Time partial_since() const;
   [[nodiscard]] bool interleaves() const { return interleaves_; }
-  // Call it about every 100 ms. The other host has not confirmed so many sealed bytes. True: the core must
-  // get meter().transfer().
-  [[nodiscard]] bool measure(Time now, std::size_t unconfirmed);
+  // Call it about every 100 ms. `before_next_hop` sealed bytes are known not to have reached the next hop; 0
+  // if the host cannot tell. They count where the peer is not asked to acknowledge: for a trickle, and for a
+  // peer of release 0.4.0. True: the core must get meter().transfer().
+  [[nodiscard]] bool measure(Time now, std::size_t before_next_hop);
+  [[nodiscard]] const SendWindow& window() const { return window_; }
+  // Tests the path with large packets. False: the peer cannot answer.
+  bool start_probe(Time now, PathProbe::Step first, std::uint16_t padding_bytes);
+  [[nodiscard]] const PathProbe& probe() const { return probe_; }
   [[nodiscard]] const TransferMeter& meter() const { return meter_; }
   [[nodiscard]] const LinkLoad& load() const { return load_; }
   // Gives memory back that an idle link does not need.
@@ -125,19 +140,28 @@ class Link {
   Opened next_record(Bytes& wire, Time now, std::size_t& stream);
   Opened open_record(Bytes sealed, std::size_t& stream);
   Opened open_confirm(Bytes sealed);
+  Opened on_link_record(RecordKind kind, Bytes data);
   void note_partial_frame(Incoming& incoming, bool frame_completed, Time now);
   [[nodiscard]] FlowTurns::Waiting waiting() const;
+  [[nodiscard]] bool may_send_frames(std::uint64_t sealed) const;
   std::size_t fill_control_record(std::span<std::byte> out, RecordKind kind, Bytes bytes);
+  std::size_t fill_acknowledgement(std::span<std::byte> out);
+  // These three write at out[used], and return the new value of `used`.
+  std::size_t fill_probe_records(std::span<std::byte> out, std::size_t used);
+  std::size_t fill_frames(std::span<std::byte> out, std::size_t used);
+  std::size_t seal_paced(std::span<std::byte> out, std::size_t used, std::size_t kind,
+                         std::size_t data_bytes);
 
   const Crypto* crypto_;
   SlabPool* slabs_;
   LinkLimits limits_;
   PeerId own_id_, peer_id_{};
   Role role_;
-  bool interleaves_ = false;
+  bool interleaves_ = false, acknowledges_ = false, acknowledgement_waits_ = false;
   bool up_ = false, peer_closed_ = false, confirm_waits_ = false, close_waits_ = false;
   CloseReason closing_ = CloseReason::none, over_ = CloseReason::none;
   Time created_, last_received_;
+  Time now_, asked_at_;  // The latest time that the link was given, and when the peer last asked for an ACK.
   std::unique_ptr<Handshake> handshake_;  // until the link is up
   RecordCipher tx_, rx_;
 
@@ -151,6 +175,9 @@ class Link {
 
   std::array<FairQueue, flows> out_;
   std::array<ListRoom, flows> list_room_;
+  std::uint64_t acknowledged_in_ = 0;  // The last ACK has named so many bytes.
+  SendWindow window_;
+  PathProbe probe_;
   TransferMeter meter_;
   LinkLoad load_;
   FlowTurns turns_;
@@ -162,6 +189,7 @@ CloseReason Link::receive(Bytes wire, Time now, Sink&& sink) {
   if (over()) return over_;
   if (wire.empty()) return CloseReason::none;
   last_received_ = now;
+  now_ = std::max(now_, now);
   counters_.wire_bytes_in += wire.size();
   load_.set_time(now);
   load_.on_received(wire.size());

@@ -17,6 +17,8 @@ class KnockFilter;
 inline constexpr std::uint64_t feature_aes_gcm = 1;
 // Topics overtake each other if both ends set this one (fair_queue.hpp).
 inline constexpr std::uint64_t feature_interleaving = 256;
+// If both ends set this one, they acknowledge bytes (send_window.hpp) and answer probes (path_probe.hpp).
+inline constexpr std::uint64_t feature_acknowledgements = 512;
 
 struct LinkLimits {
   std::size_t control_frame_bytes_max = std::size_t{64} << 10;
@@ -47,6 +49,10 @@ struct LinkSetup {
   LinkLimits limits{};
   SlabPool* slabs = nullptr;
   KnockFilter* knocks = nullptr;  // may be null: then replayed knocks cost us a DH each
+  // A link with the holder of a ticket proves no network key. The core then judges the holder.
+  enum class Keyless : std::uint8_t { never, accepted, always } keyless = Keyless::never;
+  Bytes keyless_record{};  // if it is not empty, it replaces peer_record on such a link
+  Bytes ticket{};          // presented on such a link; it shares peer_record_bytes_max with the record
 };
 
 // Who is at the other end. `record` is valid during on_up only.
@@ -58,6 +64,8 @@ struct PeerHello {
   Bytes record{};
   bool we_dialed = false;
   bool previous_key = false;  // the link rests on LinkSetup::previous_key
+  bool is_keyless = false;
+  Bytes ticket{};  // valid during on_up only
 };
 
 struct LinkCounters {

@@ -22,8 +22,14 @@ enum class RecordKind : std::uint8_t {
   repair = 3,
   close = 4,
   confirm = 5,
-  padding = 6
+  padding = 6,
+  // These three need feature_acknowledgements.
+  acknowledgement = 7,
+  probe = 12,
+  probe_answer = 13,
 };
+// With feature_acknowledgements, this bit of the kind asks for an acknowledgement.
+inline constexpr std::byte record_asks{0x80};
 
 class RecordCipher {
  public:

@@ -20,8 +20,9 @@ void SendQueue::pop() {
   bytes_ -= cost(frames_.front().size());
   frames_.pop_front();
   sent_ = 0;
-  const std::size_t unused =
-      frames_.empty() ? envelopes_.size() : frames_.front().envelope_at - envelopes_from_;
+  const std::size_t unused = frames_.empty()
+                                 ? envelopes_.size()
+                                 : static_cast<std::size_t>(frames_.front().envelope_at - envelopes_from_);
   envelopes_.drop_front(unused);
   envelopes_from_ += unused;
 }
@@ -53,7 +54,8 @@ void SendQueue::copy(const Frame& frame, std::size_t from, std::span<std::byte> 
   const std::size_t envelope_end = length_bytes + frame.envelope_bytes;
   if (from < envelope_end) {
     const std::size_t n = std::min(envelope_end - from, out.size());
-    envelopes_.copy(frame.envelope_at - envelopes_from_ + (from - length_bytes), out.first(n));
+    envelopes_.copy(static_cast<std::size_t>(frame.envelope_at - envelopes_from_) + (from - length_bytes),
+                    out.first(n));
     out = out.subspan(n);
     from += n;
   }

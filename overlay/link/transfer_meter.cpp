@@ -63,16 +63,30 @@ bool TransferMeter::needs_samples(std::uint64_t sent) const {
   return sent >= out_.bytes + transfer_bytes_least || marked_at_ < sampled_at_ || transfer_ != LinkTransfer{};
 }
 
+// A peer that has paused acknowledges nothing, and then much at once. That is no delay of the path, unless
+// the bytes had to wait for the next hop.
+bool TransferMeter::shows_end_of_pause(Time now, Duration passed, const Sample& sample) {
+  if (std::exchange(was_before_next_hop_, sample.is_before_next_hop) && sample.is_before_next_hop)
+    mark_waited_for_next_hop_ = true;
+  if (!std::exchange(was_beyond_next_hop_, sample.is_beyond_next_hop) ||
+      now - out_.moved_at <= transfer_delay_least / 2)
+    return false;
+  const bool is_fast = sample.acknowledged >= out_.bytes + static_cast<std::uint64_t>(passed.count());
+  return is_fast || (sample.acknowledged >= mark_ && !mark_waited_for_next_hop_);
+}
+
 bool TransferMeter::on_sample(Time now, const Sample& sample) {
   // The timed byte may have been confirmed at any moment since the last sample.
   const Time outstanding_until = std::min(now, sampled_at_ + transfer_sampled_every);
   const Duration passed = now - std::exchange(sampled_at_, now);
   const LinkTransfer before = std::exchange(transfer_, {});
-  transfer_.is_delayed =
-      sample.acknowledged > out_.bytes && marked_at_ < outstanding_until - transfer_delay_least;
-  if (sample.acknowledged >= mark_ || sample.outstanding == 0) {
+  const bool has_resumed = shows_end_of_pause(now, passed, sample);
+  transfer_.is_delayed = !has_resumed && sample.acknowledged > out_.bytes &&
+                         marked_at_ < outstanding_until - transfer_delay_least;
+  if (has_resumed || sample.acknowledged >= mark_ || sample.outstanding == 0) {
     mark_ = sample.acknowledged + sample.outstanding;
     marked_at_ = sample.outstanding > 0 ? now : never;
+    mark_waited_for_next_hop_ = false;
   }
   out_.review_period(now, sample.outstanding);
   out_.recent = out_.recent | sample.queued;

@@ -16,17 +16,23 @@ namespace boato {
 class TransferMeter {
  public:
   struct Sample {
-    std::uint64_t acknowledged = 0;  // The other host has confirmed so many bytes.
+    std::uint64_t acknowledged = 0;  // The other end has confirmed so many bytes.
     std::size_t outstanding = 0;     // These are queued or in flight.
     std::uint64_t received = 0;
     bool awaits_rest = false;  // A record or a frame is incomplete.
     TopicMask queued{};
+    bool is_before_next_hop = false;  // Some bytes in flight have not reached the next hop.
+    bool is_beyond_next_hop = false;  // Some have, and may only wait for the peer to read them.
   };
 
   void on_sent(TopicTag topic) { out_.recent.add(topic); }
   // An incomplete frame is reported before each sample.
   void on_received(Time now, Flow flow, Bytes frame);
   [[nodiscard]] std::uint64_t acknowledged() const { return out_.bytes; }
+  // How long outgoing bytes, beyond a trickle, have made no progress.
+  [[nodiscard]] Duration stalled_for(Time now) const {
+    return out_.was_busy ? now - out_.moved_at : Duration{0};
+  }
 
   // A transfer may be under way, or a byte has stayed outstanding across two samples. `sent` counts all
   // bytes.
@@ -51,10 +57,13 @@ class TransferMeter {
     bool advance(Time now, Duration passed, std::uint64_t total, bool is_busy);
   };
 
+  bool shows_end_of_pause(Time now, Duration passed, const Sample& sample);
+
   Direction in_, out_;
   LinkTransfer transfer_;
   std::uint64_t mark_ = 0;  // The wait of this outgoing byte is being timed.
   Time marked_at_ = never;
+  bool mark_waited_for_next_hop_ = false, was_before_next_hop_ = false, was_beyond_next_hop_ = false;
   Time sampled_at_{}, report_at_{}, repairs_until_{};
 };
 

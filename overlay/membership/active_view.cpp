@@ -87,7 +87,7 @@ const ActivePeer* ActiveView::select_surplus(Time now) {
 }
 
 void ActiveView::check_invariants() const {
-  BOATO_CHECK(degree_ == std::ranges::count(peers_, false, &ActivePeer::attached));
+  BOATO_CHECK(std::cmp_equal(degree_, std::ranges::count(peers_, false, &ActivePeer::attached)));
   BOATO_CHECK(degree_ <= std::max(cap(), context_.config.active_max));
   for (const ActivePeer& neighbour : peers_) {
     const LinkInfo* link = context_.links.find(neighbour.link);

@@ -36,7 +36,7 @@ class ActiveView {
   template <class Predicate>
   [[nodiscard]] const ActivePeer* random(Predicate eligible) const {
     if (peers_.empty()) return nullptr;
-    const std::size_t first = context_.rng().below(peers_.size());
+    const std::size_t first = context_.rng().index(peers_.size());
     for (std::size_t i = 0; i < peers_.size(); ++i) {
       const ActivePeer& neighbour = peers_[(first + i) % peers_.size()];
       if (eligible(neighbour)) return &neighbour;

@@ -216,7 +216,12 @@ void Dialer::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
       back_off(now, key, rng_.jitter(config_.retry_first + 3 * link.rtt), false);
       break;
     case CloseReason::protocol: back_off(now, key, config_.after_protocol, false); break;
-    case CloseReason::denied: back_off(now, key, config_.after_denied, false); break;
+    case CloseReason::denied:
+    case CloseReason::ticket_invalid:
+    case CloseReason::ticket_issuer:
+    case CloseReason::ticket_limit: back_off(now, key, config_.after_denied, false); break;
+    // A new ticket is on its way to the holder, or to the other end of a relayed link.
+    case CloseReason::ticket_expired: back_off(now, key, rng_.jitter(config_.retry_first), false); break;
     default: return;
   }
   changed();

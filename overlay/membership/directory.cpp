@@ -490,7 +490,7 @@ void Directory::on_deadline(Time now, Active active, Effects& fx) {
   if (!compared_) compare_with_all_at_ = now + meet_others / 2;
   expire_tombstones(now);
   rates_.forget_calm(now);
-  if (!active.empty()) compare(active[rng_.below(active.size())], fx);
+  if (!active.empty()) compare(active[rng_.index(active.size())], fx);
   next_compare_ = now + rng_.jitter(now < young_until_ ? config_.compare_every_young : config_.compare_every);
 }
 

@@ -11,12 +11,11 @@ namespace {
 
 constexpr Duration late_step = std::chrono::milliseconds{100};
 
-// The start of an upload overflows the queue of a thin link, before any link counts as congested.
+// The start of an upload overflows the queue of a thin link, before any link counts as congested. Links
+// over loopback are no exception, because they may lead into a tunnel.
 bool is_hit_by_upload(const Self& self, const LinkTable& links, const LinkInfo& link) {
-  if (!link.other_host) return false;
   return link.transfer.is_receiving || std::ranges::any_of(links.all(), [&](const LinkInfo& other) {
-           return other.id != link.id && other.other_host && !other.transfer.sent.empty() &&
-                  other.last_heard > link.last_heard &&
+           return other.id != link.id && !other.transfer.sent.empty() && other.last_heard > link.last_heard &&
                   (self.role != NodeRole::storage || link.shares_way_with(other));
          });
 }
@@ -146,7 +145,8 @@ void Liveness::on_lateness(Duration late) {
 Duration Liveness::answer_within(const State& state, const LinkInfo& link) const {
   if (link.relays > 0 || link.congested || link.peer_congested) return config_.ping_spare;
   // The peer runs, so TCP gets the time to retransmit several times.
-  if (state.stage == Stage::excused && link.other_host) return config_.answer_most;
+  if (state.stage == Stage::excused && (link.other_host || is_hit_by_upload(self_, links_, link)))
+    return config_.answer_most;
   if (link.keep_alive > Duration{0}) return config_.answer_first * health_ + 4 * Duration{state.rtt_us};
   if (state.rtt_us == 0) return config_.answer_first * health_;
   const Duration expected{std::int64_t{state.rtt_us} + 8 * std::int64_t{state.rtt_var_us}};

@@ -124,7 +124,7 @@ void NeighbourFinder::fill(Time now, Effects& fx) {
   if (active_.empty()) wanted = context_.self.is_leaf() ? 2 : config.asks_lonely_max;
   // A linked peer costs a leaf no handshake.
   if (context_.self.is_leaf() && context_.links.size() > 0)
-    if (const LinkInfo& link = context_.links.all()[context_.rng().below(context_.links.size())];
+    if (const LinkInfo& link = context_.links.all()[context_.rng().index(context_.links.size())];
         may_advertise(link.flags) && !in_cooldown(now, link.peer) &&
         request(now, link.peer, link.addresses, wire::Want::normal, fx))
       return;
@@ -149,7 +149,7 @@ bool NeighbourFinder::request_one_of(Time now, const PeerSet& candidates, bool n
     if (fresh(peer) != fresh(*best)) return fresh(peer);
     return newest_first && peer.heard > best->heard;
   };
-  const std::size_t first = context_.rng().below(peers.size());
+  const std::size_t first = context_.rng().index(peers.size());
   for (std::size_t i = 0; i < peers.size(); ++i) {
     const KnownPeer& candidate = peers[(first + i) % peers.size()];
     if (in_cooldown(now, candidate.id) || find(candidate.id) || active_.find(candidate.id)) continue;

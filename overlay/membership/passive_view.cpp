@@ -68,7 +68,7 @@ void PassiveView::sample(Time now, const PeerId& receiver, std::size_t neighbour
   if (const wire::PeerSample own = sample_of(context_.self); may_advertise(own)) append(own);
 
   const auto active = active_.all();
-  const std::size_t first = active.empty() ? 0 : context_.rng().below(active.size());
+  const std::size_t first = active.empty() ? 0 : context_.rng().index(active.size());
   for (std::size_t i = 0; i < std::min(neighbours, active.size()); ++i) {
     const LinkInfo* link = context_.links.find(active[(first + i) % active.size()].link);
     if (link && !link->addresses.empty() && may_advertise(link->flags))
@@ -81,7 +81,7 @@ void PassiveView::sample(Time now, const PeerId& receiver, std::size_t neighbour
     return;
   }
   for (std::size_t tries = 0; tries < 3 * Max && !out.full(); ++tries)
-    offer(passive[context_.rng().below(passive.size())]);
+    offer(passive[context_.rng().index(passive.size())]);
 }
 template void PassiveView::sample(Time, const PeerId&, std::size_t,
                                   decltype(wire::Disconnect::samples)&) const;

@@ -39,7 +39,7 @@ void SeedDialer::add_remembered(Time now, std::span<const RememberedPeer> peers)
       seeds_.push_back({address, BOATO_MUTANT(mutant::remembered_address_admits_strangers) ? PeerId{} : id});
   }
   if (seeds_.empty()) return;
-  if (was_empty) next_seed_ = context_.rng().below(seeds_.size());
+  if (was_empty) next_seed_ = context_.rng().index(seeds_.size());
   if (active_.below_minimum()) next_join_ = now;
 }
 

@@ -67,7 +67,7 @@ void PeerSet::drop_older_than(Time limit) {
 }
 
 const KnownPeer* PeerSet::random(Rng& rng) const {
-  return peers_.empty() ? nullptr : &peers_[rng.below(peers_.size())];
+  return peers_.empty() ? nullptr : &peers_[rng.index(peers_.size())];
 }
 
 }  // namespace boato

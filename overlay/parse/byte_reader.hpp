@@ -19,11 +19,13 @@ class BasicReader {
  public:
   explicit BasicReader(View input) : rest_{input} {}
 
-  View bytes(std::size_t size) {
-    if (size > rest_.size()) {
+  // A length from the wire may exceed the range of size_t.
+  View bytes(std::uint64_t length) {
+    if (length > rest_.size()) {
       fail();
       return {};
     }
+    const auto size = static_cast<std::size_t>(length);
     const View taken{rest_.data(), size};
     rest_ = View{rest_.data() + size, rest_.size() - size};
     return taken;

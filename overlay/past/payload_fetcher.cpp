@@ -56,7 +56,7 @@ std::optional<StreamKey> PayloadFetcher::find_key(StreamTag stream, const Stream
 
 // One span for each stream. A fuller buffer shortens the look ahead.
 std::vector<StreamSpan> PayloadFetcher::missing_spans(const StreamSet& streams, std::size_t buffer_max) {
-  std::size_t ahead = context_.config.runs_asked * (1 + (window_.bytes() >> 20));
+  std::size_t ahead = context_.config.runs_asked * (1 + static_cast<std::size_t>(window_.bytes() >> 20));
   // One stream may have filled the buffer. The others must not need a round trip for each run then.
   if (buffer_.bytes() >= buffer_max) ahead = std::min<std::size_t>(ahead, 64);
   if (asks_next_only_ || buffer_.bytes() >= 2 * buffer_max + window_.bytes()) ahead = 1;

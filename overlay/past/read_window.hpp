@@ -29,7 +29,7 @@ class ReadWindow {
     asked_at_ = now;
     const std::uint64_t wanted = to == LinkId{} ? read_page_bytes : std::max(bytes_, read_page_bytes);
     const std::uint64_t size = std::min<std::uint64_t>(wanted, requested_.allowance());
-    requested_.hold(size);
+    requested_.hold(static_cast<std::size_t>(size));
     if (size == read_page_bytes) return fx.send(to, Flow::control, read);
     fx.send(to, Flow::control, wire::LongPastRead{read, size});
   }

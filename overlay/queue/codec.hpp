@@ -65,6 +65,7 @@ class Reader : public ByteReader {
     const std::uint64_t value = number();
     return require(value <= most) ? value : 0;
   }
+  std::size_t size_at_most(std::size_t most) { return static_cast<std::size_t>(at_most(most)); }
   template <class... Values>
   void numbers(Values&... values) {
     ((values = number()), ...);
@@ -75,7 +76,7 @@ class Reader : public ByteReader {
     return static_cast<E>(at_most(static_cast<std::uint64_t>(last)));
   }
   // The length of a list whose elements take at least one byte each.
-  std::uint64_t count() { return at_most(left()); }
+  std::size_t count() { return size_at_most(left()); }
   Duration duration() { return Duration{static_cast<Duration::rep>(at_most(duration_max.count()))}; }
   Bytes blob() { return bytes(count()); }
   std::string_view text() { return boato::text(blob()); }

@@ -88,7 +88,7 @@ void Forwarder::send(Time now, const Outboxes::Outbox& outbox, const Client& cli
   target.next = std::max(target.next, outbox.first);
   for (; target.next - outbox.first < outbox.entries.size(); ++target.next) {
     if (target.bytes >= forward_bytes_max || target.in_flight.size() >= room) return;
-    const Forward& forward = outbox.entries[target.next - outbox.first];
+    const Forward& forward = outbox.entries[static_cast<std::size_t>(target.next - outbox.first)];
     if (forward.at.position == 0) continue;
     std::optional<Message> message = payloads_.find(now, forward.at, forward.number);
     if (!message) return;

@@ -34,7 +34,8 @@ void Intake::run(Time now, const State& state, std::uint64_t room, Duration dela
     duty_.rest();
   }
   if (!duty_.is_due(now, done_, entries_.front().exclusive ? Duration{0} : delay)) return;
-  const std::size_t window = std::min<std::uint64_t>({entries_.size(), room, intake_in_flight_max});
+  const std::size_t window =
+      static_cast<std::size_t>(std::min<std::uint64_t>({entries_.size(), room, intake_in_flight_max}));
   for (; sent_ < window && sent_bytes_ < intake_in_flight_bytes_max; ++sent_) {
     const Buffer& operation = entries_[sent_].operation;
     if (!context_.port.publish(context_.tag, operation, 0)) return;

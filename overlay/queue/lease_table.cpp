@@ -125,7 +125,7 @@ void LeaseTable::read(Reader& in) {
     const LeaseId id = next_id_ - in.number();
     LeaseEntry lease;
     in.numbers(lease.number, lease.tries, lease.extensions);
-    if (const std::uint64_t holder = in.at_most(index.size()); holder > 0) {
+    if (const std::size_t holder = in.size_at_most(index.size()); holder > 0) {
       lease.holder = index[holder - 1];
       ++consumers_.at(index[holder - 1]).leases;
     }

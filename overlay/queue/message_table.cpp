@@ -151,7 +151,7 @@ void MessageTable::read(Reader& in) {
     in.numbers(run.seq, run.offset, run.bytes, run.time_us, run.key);
     in.require(run.count > 0 && stream < index.size());
     if (!in.ok()) return;
-    run.stream = index[stream];
+    run.stream = index[static_cast<std::size_t>(stream)];
     last += step;
     insert(last, run);
     size_ += run.count;

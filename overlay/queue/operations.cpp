@@ -41,7 +41,7 @@ void read_fields(Reader& in, Settle& settle) {
   if (const std::uint64_t wants = in.at_most(2); wants > 0)
     settle.want = Settle::Want{in.number(), in.at_most(credit_max), wants == 2};
   std::uint64_t room = leases_per_operation_max;
-  settle.entries.resize(in.at_most(room));
+  settle.entries.resize(static_cast<std::size_t>(in.at_most(room)));
   LeaseId before = 0;
   for (Settle::Entry& entry : settle.entries) {
     entry = {in.choice(Action::detach), before + in.number(), in.at_most(room), in.duration()};
@@ -63,7 +63,7 @@ void write_fields(Writer& out, const Due& due) {
 }
 void read_fields(Reader& in, Due& due) {
   due.origin = in.number();
-  due.timeouts.resize(in.at_most(leases_per_operation_max));
+  due.timeouts.resize(in.size_at_most(leases_per_operation_max));
   for (Timeout& timeout : due.timeouts) timeout = {in.choice(Timeout::Kind::once), in.number(), in.number()};
 }
 

@@ -26,7 +26,7 @@ std::optional<Message> Payloads::find(Time now, const Location& at, std::uint64_
     for (Bytes rest = wire::events_of(batch.bytes.bytes()); !rest.empty();
          rest = rest.subspan(batch.events.back().size()))
       batch.events.push_back(rest.first(wire::event_bytes(rest)));
-  return message_at(batch.events.at(at.seq.raw() - batch.first.raw()), at, number);
+  return message_at(batch.events.at(static_cast<std::size_t>(at.seq.raw() - batch.first.raw())), at, number);
 }
 
 void Payloads::note_miss(Time now, const Key& key) {

@@ -27,7 +27,7 @@ std::uint8_t priority_of(const Message& message, const Settings& settings) {
   std::int64_t value = 0;
   if (const auto* number = std::get_if<std::int64_t>(&at->value)) value = *number;
   if (const auto* digits = std::get_if<std::string_view>(&at->value))
-    std::from_chars(digits->begin(), digits->end(), value);
+    std::from_chars(digits->data(), digits->data() + digits->size(), value);
   return static_cast<std::uint8_t>(std::clamp<std::int64_t>(value, 0, settings.priority_max));
 }
 

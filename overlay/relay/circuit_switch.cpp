@@ -176,12 +176,13 @@ void CircuitSwitch::on_link_down(Time now, LinkId link) {
 std::size_t CircuitSwitch::room(LegId id) const {
   const auto at = legs_.find(id);
   if (at == legs_.end() || at->second.buffer.size() > 0) return 0;
-  return std::clamp<std::uint64_t>(at->second.limit - at->second.sent, chunk_bytes_min, chunk_bytes_max);
+  return static_cast<std::size_t>(
+      std::clamp<std::uint64_t>(at->second.limit - at->second.sent, chunk_bytes_min, chunk_bytes_max));
 }
 
 std::size_t CircuitSwitch::carrier_room(LinkId link, const Carrier& carrier) const {
   const LinkInfo* info = context_.links.find(link);
-  return info ? carrier.window.room(*info) : 0;
+  return info ? static_cast<std::size_t>(std::min<std::uint64_t>(carrier.window.room(*info), SIZE_MAX)) : 0;
 }
 
 // Bytes that cannot leave at once are copied, because a reference would keep a whole slab alive.
@@ -190,8 +191,8 @@ void CircuitSwitch::write(Time now, LegId id, const EventRef& bytes) {
   const Carrier& carrier = carriers_.at(id.carrier);
   std::size_t at_once = 0;
   if (leg.buffer.empty() && carrier.waiting.empty())
-    at_once =
-        std::min<std::uint64_t>({bytes.size(), leg.limit - leg.sent, carrier_room(id.carrier, carrier)});
+    at_once = static_cast<std::size_t>(
+        std::min<std::uint64_t>({bytes.size(), leg.limit - leg.sent, carrier_room(id.carrier, carrier)}));
   leg.buffer.append(bytes.bytes().subspan(at_once));
   if (at_once > 0) transmit(now, id, leg, bytes.part(0, static_cast<std::uint32_t>(at_once)));
   schedule(id, leg);
@@ -231,8 +232,8 @@ void CircuitSwitch::pump(Time now, LinkId link) {
     carrier.waiting.pop_front();
     Leg& leg = *find(id);
     leg.scheduled = false;
-    const std::size_t size =
-        std::min<std::uint64_t>({leg.buffer.size(), leg.limit - leg.sent, space, chunk_bytes_max});
+    const std::size_t size = static_cast<std::size_t>(
+        std::min<std::uint64_t>({leg.buffer.size(), leg.limit - leg.sent, space, chunk_bytes_max}));
     const SlabRef slab = context_.slabs.take(size);
     leg.buffer.copy(0, {slab.data(), size});
     leg.buffer.drop_front(size);

@@ -26,7 +26,7 @@ Duration pause_after(unsigned attempts) {
 }  // namespace
 
 bool HolePuncher::is_eligible(const LinkInfo& link) const {
-  return context_.config.punches && link.relays > 0 &&
+  return context_.config.punches && link.relays > 0 && !link.is_keyless &&
          (context_.self.flags & link.flags & wire::flag_routes) != 0;
 }
 

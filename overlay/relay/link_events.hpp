@@ -8,6 +8,7 @@
 #include "overlay/relay/config.hpp"
 
 #include <deque>
+#include <functional>
 #include <memory>
 #include <variant>
 
@@ -42,6 +43,8 @@ struct RelayContext {
   const LinkTable& links;
   SlabPool& slabs;
   Effects& fx;
+  // Whether a peer holds a ticket. It is empty in an overlay without an authority.
+  std::function<bool(const PeerId&)> holds_ticket{};
   std::deque<LinkEvent> events{};
 };
 

@@ -12,6 +12,7 @@ constexpr std::size_t move_held_bytes_max = std::size_t{32} << 20;
 }  // namespace
 
 bool LinkMover::begin(Time now, const LinkUp& up) {
+  if (up.is_keyless) return false;  // Its ticket must be judged, so it replaces the relayed link.
   const auto rival = std::ranges::find_if(moves_, [&](const Move& m) { return m.direct.peer == up.peer; });
   if (rival != moves_.end()) {
     // Both ends have dialled. As with any two links, the dial from the smaller key stays.

@@ -65,6 +65,7 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
   const std::vector<std::byte> record = sign_peer_record(self, self.addresses, 1);
   setup.crypto = self.crypto;
   setup.features |= feature_interleaving;
+  setup.features &= ~feature_acknowledgements;  // The credit of its circuit paces a relayed link.
   if (!setup.identity) setup.identity = identity_.get();
   setup.network = self.network;
   setup.slabs = &context_.slabs;
@@ -84,6 +85,15 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
   end.relays.assign(path.begin() + 1, path.end() - 1);
   if (role == Link::Role::responder) std::ranges::reverse(end.relays);
   setup.dial_with_previous = previous_key_at_.contains(end.peer);
+  // The other end may be a holder too, so no ticket is shown. Nodes have got it from the holder's parent.
+  setup.ticket = {};
+  const bool dials_holder =
+      role == Link::Role::initiator && context_.holds_ticket && context_.holds_ticket(end.peer);
+  setup.keyless = self.holds_ticket || dials_holder ? LinkSetup::Keyless::always
+                  : context_.holds_ticket           ? LinkSetup::Keyless::accepted
+                                                    : LinkSetup::Keyless::never;
+  if (context_.holds_ticket && anonymous_record_.empty()) anonymous_record_ = sign_anonymous_record(self);
+  setup.keyless_record = anonymous_record_;
   end.link = std::make_unique<Link>(setup, role, next_secret(), now, end.peer);
   for (std::optional<Key32>* key : {&setup.network_key, &setup.previous_key})
     if (*key) wipe((*key)->data(), sizeof(Key32));
@@ -119,6 +129,7 @@ void RelayedLinks::on_up(LinkId id, End& end, const PeerHello& hello) {
   end.tag = hello.link_tag;
   LinkUp up{id, hello.id, hello.incarnation, hello.we_dialed, hello.link_tag, record.flags, record.addresses};
   up.name = record.name;
+  up.is_keyless = hello.is_keyless;
   up.interleaves = end.link->interleaves();
   up.attributes.assign(record.attributes.begin(), record.attributes.end());
   const LinkInfo* carrier = context_.links.find(end.leg.carrier);

@@ -83,7 +83,8 @@ class RelayedLinks {
 
   RelayContext& context_;
   CircuitSwitch& circuits_;
-  const LinkSetup* setup_ = nullptr;    // the host's
+  const LinkSetup* setup_ = nullptr;  // the host's
+  std::vector<std::byte> anonymous_record_;
   std::unique_ptr<Identity> identity_;  // made on first use, unless the host has given one
   std::set<PeerId> previous_key_at_;    // the peers that have refused the current network key
   Key32 entropy_{};

@@ -120,7 +120,7 @@ void Journal::gather(Write&& write) {
 }
 
 void Journal::release(const Waiting& done) {
-  for (const LogSlot log : done.metas) saving_.extract(log);
+  for (const LogSlot log : done.metas) static_cast<void>(saving_.extract(log));
   for (const auto& [op, asked] : done.asked) {
     waiting_bytes_ -= asked.bytes;
     shares_.on_written(asked.log, asked.bytes, [this](Write&& due) { gather(std::move(due)); });

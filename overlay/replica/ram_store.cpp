@@ -14,7 +14,7 @@ constexpr std::size_t pinned_batch_overhead = 192;  // its entries in the rings,
 // A received batch shares its slab with other frames. One that stays for long must not keep all of them.
 EventRef exact_copy(Bytes bytes) {
   void* memory = std::malloc(sizeof(Slab) + bytes.size());  // release_slab frees it
-  if (!memory) throw std::bad_alloc{};
+  if (!memory) out_of_memory();
   const auto size = static_cast<std::uint32_t>(bytes.size());
   const SlabRef slab{new (memory) Slab{nullptr, 1, size}};
   std::memcpy(slab.data(), bytes.data(), size);
@@ -49,7 +49,8 @@ const RamStore::Batch* RamStore::batch_of(const Topic& topic, const Arrival& arr
 }
 
 std::size_t RamStore::cost_of(const Topic& topic) {
-  return topic.bytes + (topic.retain.pinned ? topic.batches * pinned_batch_overhead : 0);
+  return static_cast<std::size_t>(topic.bytes +
+                                  (topic.retain.pinned ? topic.batches * pinned_batch_overhead : 0));
 }
 
 std::size_t& RamStore::total_of(const Topic& topic) {

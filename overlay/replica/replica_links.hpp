@@ -30,8 +30,9 @@ class ReplicaLinks {
     wanted_ = false;
     due_ = below_since_ = never;
   }
-  // While all are linked it has no deadline.
+  // While all are linked it has no deadline. Publishing is refused in a minority, so its end is due at once.
   void wake(Time now) {
+    if (wanted_ && minority_ && reachable() >= set_.quorum()) due_ = now;
     if (wanted_ && reachable() < set_.size()) due_ = std::min(due_, now + config_.dial_every / 2);
   }
   void postpone(Time until) { due_ = until; }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/request/responder_table.hpp"
 
+#include "overlay/access/access_table.hpp"
 #include "overlay/base/system_topics.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/membership/directory.hpp"
@@ -132,8 +133,12 @@ void ResponderTable::on(const LinkedPeer& from, TopicTag topic, const wire::Resp
   wire::ResponderList list{query.round, 0, 0};
   std::vector<std::byte> body;
   const TopicRecord* record = core_.directory().find(topic);
+  // The holder of a ticket learns no name beyond its rights.
+  const LinkInfo* link = core_.links().find(from.link);
+  const Rights* rights = core_.access().grant_of(from.id);
   if (const auto at = record ? memberships_.find(record->name) : memberships_.end(); at != memberships_.end())
     for (const std::uint64_t id : at->second.responders) {
+      if (link && link->is_keyless && !(rights && rights->overlaps(responders_.at(id).pattern))) continue;
       body.resize(body.size() + sizeof id);
       put_be(body.data() + body.size() - sizeof id, id);
       append_short_text(body, responders_.at(id).pattern);

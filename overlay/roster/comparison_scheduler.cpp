@@ -85,7 +85,7 @@ void ComparisonScheduler::on_deadline(Time now, Effects& fx) {
   compare_at_ = unknown_.has_probes(now) ? now + ctx_.rng.jitter(ctx_.config.digest_every) : never;
   if (follows_failure(now) && !ctx_.links.is_congested())
     compare_at_ = now + ctx_.rng.jitter(ctx_.config.digest_after_news);
-  const LinkId link = mesh_.empty() ? ctx_.random_member_link() : mesh_[ctx_.rng.below(mesh_.size())];
+  const LinkId link = mesh_.empty() ? ctx_.random_member_link() : mesh_[ctx_.rng.index(mesh_.size())];
   if (link != LinkId{} && ctx_.links.find(link)) begin_routine_comparison(ctx_, link, fx);
   unknown_.probe(now, fx);
 }

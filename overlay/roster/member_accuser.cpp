@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/roster/member_accuser.hpp"
 
+#include "overlay/roster/leaf_verdict.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/mutants.hpp"
 #include "overlay/wire/records.hpp"
@@ -29,10 +30,19 @@ void MemberAccuser::on_unreachable(Time now, const PeerId& peer, Effects& fx) {
   pending_.push_back({peer, now + ctx_.random_delay(ctx_.config.accuse_within)});
 }
 
+// No other member will accuse the leaf, so there is no random wait. The rate limit protects other parents'
+// members, and an entry that names this parent is useless without the link.
+void MemberAccuser::on_leaf_lost(Time now, const PeerId& leaf, Effects& fx) {
+  const MemberRecord* member = ctx_.roster.find(leaf);
+  if (!member || parent_named_by(*member) != ctx_.self.id || is_shown_alive(ctx_, leaf)) return;
+  accuse(now, *member, true, fx);
+  reaper_.remove_failed(now, fx);
+}
+
 void MemberAccuser::on_dial_failed(Time now, const PeerId& peer, Effects& fx) {
   check_ring_neighbour(now, peer, fx);
   // In a small roster, SuspicionTracker dials a suspect whose accusations came in pages.
-  if (suspicions_.confirmed(peer) && !ctx_.large()) on_unreachable(now, peer, fx);
+  if (suspicions_.confirmed(peer) && !ctx_.many_routers()) on_unreachable(now, peer, fx);
 }
 
 // A ring neighbour is unreachable after two failed dials, because one failure may be a restart. In a mass
@@ -107,17 +117,18 @@ bool MemberAccuser::resolve(Time now, const PeerId& accused, std::size_t limit, 
   }
   if (suspicions_.accused_by_self(accused)) return true;
   if (recent_.size() >= limit) return ctx_.links.is_congested() || ctx_.links.size() == 0;
-  accuse(now, *member, fx);
+  recent_.push_back(now);
+  accuse(now, *member, false, fx);
   return true;
 }
 
-void MemberAccuser::accuse(Time now, const MemberRecord& member, Effects& fx) {
+void MemberAccuser::accuse(Time now, const MemberRecord& member, bool is_verdict, Effects& fx) {
   const Self& self = ctx_.self;
-  recent_.push_back(now);
   version_ = std::max(version_ + 1, static_cast<std::uint64_t>(now.time_since_epoch().count()));
   std::array<std::byte, 256> body;
-  const auto size =
-      wire::encode_record(wire::Suspicion{ctx_.topic, member.id, member.incarnation, member.version}, body);
+  const wire::Suspicion suspicion{ctx_.topic, member.id, member.incarnation, member.version};
+  const auto size = is_verdict ? wire::encode_record(wire::LeafVerdict{suspicion}, body)
+                               : wire::encode_record(suspicion, body);
   BOATO_CHECK(size.has_value());
   std::array<std::byte, wire::statement_bytes_max> buffer;
   const Bytes statement = wire::sign_statement(

@@ -21,6 +21,7 @@ class MemberAccuser {
       : ctx_{ctx}, disseminator_{disseminator}, reaper_{reaper}, suspicions_{suspicions} {}
 
   void on_unreachable(Time now, const PeerId& peer, Effects& fx);
+  void on_leaf_lost(Time now, const PeerId& leaf, Effects& fx);
   void on_dial_failed(Time now, const PeerId& peer, Effects& fx);
   void on_link_up(const PeerId& peer);
   void on_process_paused(Time now);
@@ -40,7 +41,7 @@ class MemberAccuser {
   void check_ring_neighbour(Time now, const PeerId& peer, Effects& fx);
   // Returns false if the accusation must wait for the rate limit.
   [[nodiscard]] bool resolve(Time now, const PeerId& accused, std::size_t limit, Effects& fx);
-  void accuse(Time now, const MemberRecord& member, Effects& fx);
+  void accuse(Time now, const MemberRecord& member, bool is_verdict, Effects& fx);
 
   const RosterContext& ctx_;
   RosterDisseminator& disseminator_;

@@ -98,7 +98,7 @@ const MemberRecord* Roster::random(Rng& rng, const PeerId& except) const {
   const std::size_t skip = locate(routers(), except, &found);
   const std::size_t count = routers().size() - (found ? 1 : 0);
   if (count == 0) return nullptr;
-  std::size_t i = rng.below(count);
+  std::size_t i = rng.index(count);
   if (found && i >= skip) ++i;
   return routers()[i].record;
 }

@@ -35,6 +35,11 @@ struct RosterContext {
   }
   // A large roster aggregates its updates. A small one can afford additional dials and comparisons.
   [[nodiscard]] bool large() const { return roster.size() >= config.rush_members; }
+  // Leaves neither accuse nor dial, so the cost of a failure depends on the other members only.
+  [[nodiscard]] std::size_t routers() const {
+    return roster.size() - static_cast<std::size_t>(roster.census().leaves);
+  }
+  [[nodiscard]] bool many_routers() const { return routers() >= config.rush_members; }
 
   // A suspect stays listed for about 15 s. Many suspects are left out of comparisons, because each comparison
   // in that time would otherwise end with the same first few hundred of them.

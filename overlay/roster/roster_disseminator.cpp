@@ -83,7 +83,7 @@ bool RosterDisseminator::in_burst(Time now) const {
 bool RosterDisseminator::should_aggregate(Time now) const {
   const bool only_new_accusations = entries_.empty() && !has_repetition_;
   return in_burst(now) ||
-         (only_new_accusations && ctx_.large() && !BOATO_MUTANT(mutant::accusations_not_aggregated));
+         (only_new_accusations && ctx_.many_routers() && !BOATO_MUTANT(mutant::accusations_not_aggregated));
 }
 
 // The aggregator is the linked member with the lowest place before this peer, so updates cannot circle. A

@@ -154,7 +154,7 @@ void RosterJoiner::extend_wait(Time now) {
 void RosterJoiner::look_for_contact(Time now, Effects& fx) {
   if (!seeking_welcome() || ctx_.links.size() == 0) return;
   extend_wait(now);
-  const LinkInfo& link = ctx_.links.all()[ctx_.rng.below(ctx_.links.size())];
+  const LinkInfo& link = ctx_.links.all()[ctx_.rng.index(ctx_.links.size())];
   wire::RosterWant want{ctx_.tag, {}};
   want.places.push_back(ring_place(link.peer));
   fx.send(link.id, Flow::control, want);

@@ -171,6 +171,10 @@ void RosterMachine::on_unreachable(Time now, const PeerId& peer, Effects& fx) {
   if (ready() && gossips()) accuser_.on_unreachable(now, peer, fx);
 }
 
+void RosterMachine::on_leaf_lost(Time now, const PeerId& leaf, Effects& fx) {
+  if (ready() && gossips()) accuser_.on_leaf_lost(now, leaf, fx);
+}
+
 void RosterMachine::on_contact(Time now, Bytes statement, Effects& fx) {
   if (!gossips()) return;
   const RecordRef contact = parse_roster_contact(ctx_, now, statement);

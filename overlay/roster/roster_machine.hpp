@@ -77,6 +77,8 @@ class RosterMachine {
   void on_mesh_down(LinkId link) { scheduler_.on_mesh_down(link); }
   // The link to a member broke, and a new dial failed.
   void on_unreachable(Time now, const PeerId& peer, Effects& fx);
+  // The link to a leaf of this peer broke, and the leaf has not attached again.
+  void on_leaf_lost(Time now, const PeerId& leaf, Effects& fx);
   // The directory lists a contact of this topic.
   void on_contact(Time now, Bytes statement, Effects& fx);
   // Starts a comparison of rosters over the link.

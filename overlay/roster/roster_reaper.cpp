@@ -48,7 +48,7 @@ void RosterReaper::probe_tombstone(Time now, Effects& fx) {
   probe_at_ = now + ctx_.rng.jitter(ctx_.config.ghost_every);
   const std::size_t probers = ctx_.config.ghost_share;
   if (roster_.size() > probers && ctx_.rng.below(roster_.size()) >= probers) return;
-  const Gone& gone = tombstones[ctx_.rng.below(tombstones.size())];
+  const Gone& gone = tombstones[ctx_.rng.index(tombstones.size())];
   if (gone.accusers.size() == 0 || roster_.is_leaf(*gone.last)) return;
   // The first evidence or its refutation may have been lost with a replaced link.
   if (const LinkInfo* link = ctx_.links.find(gone.last->id)) return on_link_up(*link, fx);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "overlay/roster/suspicion_tracker.hpp"
 
+#include "overlay/roster/leaf_verdict.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/mutants.hpp"
 #include "overlay/roster/roster_frames.hpp"
@@ -17,6 +18,12 @@ void SuspicionTracker::on_accusation(Time now, const AccusationRef& accusation, 
   const PeerId& accuser = accusation->accuser;
   if (accuser == member->id || (!roster_.find(accuser) && !roster_.find_gone(accuser))) return;
   const LinkInfo* link = ctx_.links.find(member->id);
+  // A link to another run of a leaf says nothing against a verdict on this one.
+  if (link && link->incarnation != member->incarnation && source == UpdateSource::broadcast &&
+      is_verdict_on(*member, *accusation)) {
+    roster_.suspect(accusation, now);
+    return reaper_.mark_failed(member->id);
+  }
   if (link && !BOATO_MUTANT(mutant::link_does_not_defer_accusation))
     defer(now, accusation, link->id, from, fx);
   else
@@ -45,7 +52,7 @@ void SuspicionTracker::suspect_member(Time now, const AccusationRef& accusation,
   if (enough && fresh) return reaper_.mark_failed(accusation->accused);
   check_at_ = std::min(check_at_, suspect->gone_at);
   // Accusations from a page may be old. They need a timeout or a failed dial. Only a small roster dials.
-  if (enough && suspect->entry->dialable && !ctx_.large() && !ctx_.links.is_congested())
+  if (enough && suspect->entry->dialable && !ctx_.many_routers() && !ctx_.links.is_congested())
     fx.dial(dial_member(*suspect->entry));
 }
 
@@ -60,10 +67,22 @@ bool SuspicionTracker::confirmed(const PeerId& member) const {
   return suspect && enough_accusers(*suspect);
 }
 
-// A roster with few unsuspected members cannot supply the configured number of accusers. One is the minimum.
+// A roster with few unsuspected routers cannot supply the configured number of accusers. One is the minimum.
+// Leaves do not count, because they accuse nobody.
 bool SuspicionTracker::enough_accusers(const Suspect& suspect) const {
-  const std::size_t unsuspected = roster_.size() - roster_.suspects().size();
-  return suspect.accusers.size() >= std::max<std::size_t>(1, std::min(ctx_.config.accusers, unsuspected));
+  const MemberRecord& member = *suspect.entry;
+  const auto is_verdict = [&](const Accusation* accusation) {
+    return accusation && is_verdict_on(member, *accusation);
+  };
+  if (std::ranges::any_of(suspect.accusers.by, is_verdict)) return true;
+  const std::size_t accusers = suspect.accusers.size();
+  // The parent's ordinary accusation may mean only that the leaf is changing its parent.
+  if (accusers == 1 && parent_named_by(member) == suspect.accusers.by[0]->accuser) return false;
+  if (accusers >= ctx_.config.accusers) return true;
+  const auto suspects = roster_.suspects();
+  if (ctx_.routers() > suspects.size() + accusers) return false;
+  const auto is_router = [&](const Suspect& other) { return !roster_.is_leaf(*other.entry); };
+  return accusers >= ctx_.routers() - static_cast<std::size_t>(std::ranges::count_if(suspects, is_router));
 }
 
 bool SuspicionTracker::accused_by_self(const PeerId& member) const {
@@ -90,9 +109,12 @@ void SuspicionTracker::on_link_up(const PeerId& peer) {
 }
 
 // After an orderly close the deferred accusations count at once. A live member has refuted them, so they
-// refer to an outdated entry. After a broken link they wait for the result of a new dial.
+// refer to an outdated entry. After a broken link they wait for the result of a new dial, which a leaf does
+// not get.
 void SuspicionTracker::on_link_down(Time now, const PeerId& peer, CloseReason why, Effects& fx) {
-  if (why != CloseReason::dead && why != CloseReason::cut) apply_deferred(now, peer, fx);
+  const MemberRecord* member = roster_.find(peer);
+  const bool is_leaf = member && roster_.is_leaf(*member);
+  if (is_leaf || (why != CloseReason::dead && why != CloseReason::cut)) apply_deferred(now, peer, fx);
 }
 
 // The process may have missed refutations during its pause, so all accused members get their time again.

@@ -136,7 +136,7 @@ bool EntryReader::read(Bytes packed) {
       } else {
         const std::uint64_t at = in.varint();
         if (at >= named_.size()) return false;
-        e.stream = named_[at];
+        e.stream = named_[static_cast<std::size_t>(at)];
       }
       e.first = Seq{in.varint()};
       const std::uint64_t count = in.varint();

@@ -132,7 +132,7 @@ Seq OrderLog::numbered(const StreamKey& stream) const {
 
 const OrderLog::Slot& OrderLog::slot(std::uint64_t lsn) const {
   BOATO_CHECK(lsn > base() && lsn <= tail());
-  return slots_[lsn - base() - 1];
+  return slots_[static_cast<std::size_t>(lsn - base() - 1)];
 }
 OrderEpoch OrderLog::epoch_at(std::uint64_t lsn) const {
   return lsn == base() ? base_.epoch : slot(lsn).epoch;
@@ -343,7 +343,7 @@ void OrderLog::trim(std::uint64_t entries) {
   // What lacks payload here stays: it is what the voter asks for.
   const std::uint64_t upto = std::min(commit_, whole_);
   if (tail() - base() <= entries || upto <= base()) return;
-  const std::uint64_t drop = std::min(upto - base(), tail() - base() - entries);
+  const auto drop = static_cast<std::size_t>(std::min(upto - base(), tail() - base() - entries));
   const Slot& last = slots_[drop - 1];
   base_.lsn += drop;
   base_.chain = last.chain;

@@ -20,7 +20,8 @@ enum class Service : std::uint8_t {
   cursors = 7,
   reports = 8,
   keys = 9,
-  starts = 10
+  starts = 10,
+  devices = 11
 };
 
 // The body belongs to the service. The link authenticates the sender, so nothing is signed.

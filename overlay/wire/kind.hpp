@@ -119,6 +119,11 @@ enum class Kind : std::uint8_t {
   access_digest = 152,
   access_fetch = 153,
   access_rules = 154,
+  access_query = 155,
+  access_scope = 156,
+  network_key_request = 157,
+  network_key_offer = 158,
+  access_verdict = 159,
   // the node register, and decisions by its majority
   node_digest = 160,
   node_pull = 161,
@@ -147,6 +152,13 @@ enum class Kind : std::uint8_t {
   // delivery: who was present while a subscriber was absent
   witness_query = 184,
   witness_answer = 185,
+  // the list of devices; these travel inside DIRECT
+  leaf_report = 183,
+  device_digest = 186,
+  device_fetch = 187,
+  device_entries = 188,
+  device_ask = 189,
+  device_reply = 190,
   // history: the index by number
   index_read = 200,
   index_page = 201,

@@ -28,7 +28,10 @@ enum class StatementType : std::uint8_t {
   topic_history = 13,
   access_rule = 17,
   node_record = 18,
-  node_remark = 19
+  node_remark = 19,
+  invited_device = 24,
+  key_rotation = 25,
+  ticket = 26
 };
 
 inline constexpr std::size_t statement_header_bytes = 52;

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Ended publishers of disk topics, on whole cores with real stores and low limits.
+#include "overlay/multicast/base/common.hpp"
 #include "tests/core/disk_guests.hpp"
 
 #include <gmock/gmock.h>
@@ -141,6 +142,36 @@ TEST_P(EndedPublishers, CanReturnWithoutDuplicates) {
   expect_all_once(subscriber);
   EXPECT_THAT(lab.at(late).got, testing::ElementsAre(testing::Field(&Got::seq, 2U)));
   EXPECT_EQ(guests.replay(), all());
+}
+
+// A member that lags names a listed stream twice, and the subscriber drops its tombstone in between.
+TEST_P(EndedPublishers, AreNotLostWhenAMemberNamesThemAgain) {
+  run(1);
+  const Self& first = lab.at(DiskGuests::guest).self;
+  PeerCore& core = *lab.at(subscriber).core;
+  const SingleHaveEntry entry{
+      wire::stream_tag(toy_crypto(), core.directory().find(guests.tag)->id, first.id, first.incarnation),
+      Seq{1},
+      {}};
+  const auto name_stream = [&] {
+    const LinkId link = core.links().find(lab.at(0).self.id)->id;
+    Effects fx;
+    fx.send(link, Flow::control, wire::Have{guests.tag, entry.bytes()});
+    core.on_frame(lab.now(), link, Flow::control, Frame{fx.envelope(fx.sends().front()), {}, false});
+    lab.settle(subscriber);
+  };
+  run(10);
+
+  // Without the batch, only the lookup in the list ends the search, and leaves a tombstone.
+  lab.drop = [](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::repair; };
+  name_stream();
+  lab.pass(seconds{5});
+  lab.drop = nullptr;
+  run(6);
+  name_stream();
+
+  expect_all_once(subscriber);
+  EXPECT_EQ(std::ranges::count(lab.at(subscriber).notices, TopicNotice::Kind::absent, &TopicNotice::kind), 0);
 }
 
 class ExpiredPublishers : public EndedPublishers {

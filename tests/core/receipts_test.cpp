@@ -75,6 +75,30 @@ TEST(Receipts, ATopicWithTooFewReplicasTakesNoEvents) {
   EXPECT_TRUE(lab.at(0).core->has_room(tag));
 }
 
+// Start positions that arrive after the announcement would skip it. A guest stays until it has its numbers.
+TEST(Receipts, APublisherWithLateStartPositionsLearnsTheNumberOfItsFirstEvent) {
+  Lab lab{overlay_size};
+  lab.pass(seconds{5});
+  const TopicTag tag = lab.open(0, Use::subscribe, Contract{.order = Order::total});
+  const std::size_t guest = lab.add(wire::flag_guest);
+  const PeerCore& core = *lab.at(guest).core;
+  lab.pass(seconds{5});
+  const Time deaf_until = lab.now() + seconds{5};
+  lab.drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == guest && lab.now() < deaf_until &&
+           (kind == wire::Kind::start_tell || wire::parse_batch(packet.body.bytes()));
+  };
+
+  lab.open(guest, Use::publish);
+  for (int i = 0; i < 100 && !core.has_room(tag); ++i) lab.pass(milliseconds{100});
+  ASSERT_TRUE(core.has_room(tag));
+  lab.publish(guest, tag, "first");
+  lab.pass(minutes{1});
+
+  EXPECT_EQ(times(lab.at(0), "first"), 1U);
+  EXPECT_FALSE(core.should_stay(lab.now()));
+}
+
 // The parameter says whether the former subscriber stays in the topic as a publisher.
 class FormerSubscriber : public ::testing::TestWithParam<bool> {};
 

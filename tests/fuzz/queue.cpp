@@ -27,7 +27,7 @@ void exercise(State state, Bytes event) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const Bytes input = std::as_bytes(std::span{data, size});
-  const Settings settings{.tries_max = 1, .keyed = true, .dead_letter = "dead"};
+  const queue::Settings settings{.tries_max = 1, .keyed = true, .dead_letter = "dead"};
 
   TestLog log{settings};
   for (const char* key : {"a", "a", "b"}) log.put(key);

@@ -222,7 +222,7 @@ std::size_t strangers_kept(const Limited& with, int nets, int hosts, bool knock)
     const auto ip =
         parse_endpoint("10.0." + std::to_string(nets * n) + '.' + std::to_string(hosts * n) + ":1");
     const auto entry = gate.enter(Time{1h}, ip->address->ip);
-    if (knock && !gate.begin(Time{1h}, entry.ticket)) gate.leave(Time{1h}, entry.ticket, false);
+    if (knock && !gate.begin(Time{1h}, entry.ticket)) gate.leave(Time{1h}, entry.ticket);
   }
   return gate.strangers();
 }

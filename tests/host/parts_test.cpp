@@ -60,7 +60,7 @@ TEST(Admission, OneAddressHasAFewAtATime) {
 
   EXPECT_EQ(gate.enter(begin, v4(0, 1)).why, AdmissionGate::Refusal::per_address);
   EXPECT_NE(gate.enter(begin, v4(0, 2)).ticket, 0U);
-  gate.leave(begin, first.ticket, false);
+  gate.leave(begin, first.ticket);
   EXPECT_NE(gate.enter(begin, v4(0, 1)).ticket, 0U);
 }
 
@@ -78,7 +78,7 @@ TEST(Admission, HandshakesPerAddressHaveARate) {
   const auto knock = [&](Time now) {
     const auto entry = gate.enter(now, v4(0, 1));
     const bool begun = gate.begin(now, entry.ticket);
-    gate.leave(now, entry.ticket, false);
+    gate.leave(now, entry.ticket);
     return begun;
   };
 
@@ -88,18 +88,45 @@ TEST(Admission, HandshakesPerAddressHaveARate) {
   EXPECT_TRUE(knock(begin + std::chrono::milliseconds{200}));
 }
 
-TEST(Admission, WrongKnocksCloseTheDoorForLongerEachTime) {
-  AdmissionGate gate{{.failed_per_minute_max = 3}};
-  const auto fail = [&](Time now) {
-    for (int i = 0; i < 3; ++i) gate.leave(now, gate.enter(now, v4(0, 1)).ticket, true);
+TEST(Admission, WrongKnocksCostTheirAddressNothing) {
+  AdmissionGate gate{{.handshakes_burst = 1, .address_handshakes_burst = 1}};
+  for (int i = 0; i < 1000; ++i) {
+    const auto entry = gate.enter(begin, v4(0, 1));
+    ASSERT_TRUE(gate.begin(begin, entry.ticket));
+    gate.refund(entry.ticket);
+    gate.leave(begin, entry.ticket);
+  }
+
+  const auto right = gate.enter(begin, v4(0, 1)), late = gate.enter(begin, v4(0, 2));
+  EXPECT_TRUE(gate.begin(begin, right.ticket));
+  EXPECT_FALSE(gate.begin(begin, late.ticket));
+  gate.refund(late.ticket);
+  EXPECT_FALSE(gate.begin(begin, late.ticket)) << "it had paid nothing";
+}
+
+TEST(Admission, ASiteWithTheKeyUsesSpareHandshakesAndLeavesHalfToOthers) {
+  AdmissionGate gate{{}};
+  const auto admitted = [&](const AdmissionGate::Ip& ip) {
+    int count = 0;
+    for (int i = 0; i < 1000; ++i) {
+      const auto entry = gate.enter(begin, ip);
+      count += gate.begin(begin, entry.ticket, true) ? 1 : 0;
+      gate.leave(begin, entry.ticket);
+    }
+    return count;
   };
 
-  fail(begin);
-  EXPECT_EQ(gate.enter(begin + seconds{59}, v4(0, 1)).why, AdmissionGate::Refusal::blocked);
-  EXPECT_NE(gate.enter(begin + seconds{59}, v4(0, 2)).ticket, 0U);
-  fail(begin + seconds{61});
-  EXPECT_EQ(gate.enter(begin + seconds{61} + seconds{119}, v4(0, 1)).why, AdmissionGate::Refusal::blocked);
-  EXPECT_NE(gate.enter(begin + seconds{61} + seconds{121}, v4(0, 1)).ticket, 0U);
+  EXPECT_EQ(admitted(v4(0, 1)), 200);
+  EXPECT_EQ(admitted(v4(0, 2)), 10);
+}
+
+TEST(Admission, RefusalsOfOneAddressAreLoggedOnceAMinute) {
+  AdmissionGate gate{{}};
+
+  EXPECT_EQ(gate.refusals_to_log(begin, v4(0, 1)), 1U);
+  EXPECT_EQ(gate.refusals_to_log(begin + seconds{59}, v4(0, 1)), 0U);
+  EXPECT_EQ(gate.refusals_to_log(begin + seconds{59}, v4(0, 2)), 1U);
+  EXPECT_EQ(gate.refusals_to_log(begin + seconds{60}, v4(0, 1)), 2U);
 }
 
 TEST(Admission, RemembersABoundedNumberOfAddresses) {
@@ -107,7 +134,7 @@ TEST(Admission, RemembersABoundedNumberOfAddresses) {
   for (int i = 0; i < 1000; ++i) {
     const auto entry =
         gate.enter(begin, v4(static_cast<std::uint8_t>(i / 250), static_cast<std::uint8_t>(i % 250)));
-    gate.leave(begin, entry.ticket, true);
+    gate.leave(begin, entry.ticket);
   }
 
   EXPECT_LE(gate.addresses(), 100U);

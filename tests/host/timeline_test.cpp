@@ -65,20 +65,19 @@ TEST(Timeline, ALostNodeExplainsOnlyItsOwnLinks) {
 TEST(Timeline, AStormOfLeavesIsBoundedAndEvictsNoNode) {
   const TempFolder folder;
   const std::string path = folder / "timeline";
-  uv_loop_t loop{};  // Only the destructor writes here, so no work is queued.
   const SystemClock clock;
   HostLog log{{}, clock, nullptr};
   const auto fill = [&](std::size_t leaves) {
-    ChangeJournal journal{loop, log, path};
+    ChangeJournal journal{log, path};
     for (std::size_t i = 0; i < leaves; ++i)
       journal.add(seen_by("a", 1, ChangeArea::leaves, "attached", "l").change);
   };
-  ChangeJournal{loop, log, path}.add(seen_by("a", 0, ChangeArea::nodes, "down", "x").change);
+  ChangeJournal{log, path}.add(seen_by("a", 0, ChangeArea::nodes, "down", "x").change);
   fill(9000);
   const auto size = std::filesystem::file_size(path);
   for (int restart = 0; restart < 4; ++restart) fill(9000);
   EXPECT_LE(std::filesystem::file_size(path), 2 * size);
-  const report::Changes changes = ChangeJournal{loop, log, path}.answer(UINT64_MAX, {}, {UINT64_MAX, true});
+  const report::Changes changes = ChangeJournal{log, path}.answer(UINT64_MAX, {}, {UINT64_MAX, true});
   EXPECT_TRUE(changes.is_truncated);
   EXPECT_EQ(changes.all.size(), ChangeJournal::area_entries_max + 2);
   EXPECT_EQ(changes.all.front().kind, "down");

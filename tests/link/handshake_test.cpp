@@ -91,6 +91,24 @@ TEST_P(Handshakes, AnotherNetworkIsRefusedInSilence) {
   EXPECT_TRUE(drain(GetParam() ? pair.listener : pair.dialler).empty());
 }
 
+TEST_P(Handshakes, ATicketReplacesTheKeyOnlyWhereThatIsAccepted) {
+  a.network_key.reset();
+  a.keyless = LinkSetup::Keyless::always;
+  a.ticket = pattern(700);
+  b.keyless_record = pattern(20);
+  Pair refused{a, b};
+  refused.pump();
+  EXPECT_EQ(refused.listener_over, CloseReason::handshake_failed);
+
+  b.keyless = LinkSetup::Keyless::accepted;
+  Pair pair{a, b};
+  pair.pump();
+  ASSERT_TRUE(pair.dialler.up() && pair.listener.up());
+  EXPECT_TRUE(pair.listener_got.hello.is_keyless);
+  EXPECT_EQ(pair.listener_got.ticket, a.ticket);
+  EXPECT_EQ(pair.dialler_got.record, b.keyless_record);
+}
+
 TEST_P(Handshakes, OpenAgainstClosedIsRefusedInSilence) {
   b.network_key = GetParam() ? std::nullopt : std::optional{key(40)};
   Pair pair{a, b};

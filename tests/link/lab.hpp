@@ -70,6 +70,9 @@ struct Peer {
     s.limits = limits;
     s.slabs = &slabs;
     s.knocks = &knocks;
+    s.keyless = keyless;
+    s.keyless_record = keyless_record;
+    s.ticket = ticket;
     return s;
   }
 
@@ -82,6 +85,8 @@ struct Peer {
   std::optional<Key32> network_key, previous_key;
   LinkLimits limits;
   std::uint64_t more_features = 0;
+  LinkSetup::Keyless keyless = LinkSetup::Keyless::never;
+  Buffer keyless_record, ticket;
 };
 
 struct Sink {
@@ -94,6 +99,7 @@ struct Sink {
     ++ups;
     hello = h;
     record.assign(h.record.begin(), h.record.end());
+    ticket.assign(h.ticket.begin(), h.ticket.end());
   }
   void on_frame(Flow flow, Bytes frame, const EventRef& ref) {
     frames.push_back({flow, {frame.begin(), frame.end()}});
@@ -104,7 +110,7 @@ struct Sink {
   }
   int ups = 0;
   PeerHello hello;
-  Buffer record;
+  Buffer record, ticket;
   std::vector<Frame> frames;
   std::vector<EventRef> refs;
   bool keep = false;

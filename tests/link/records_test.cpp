@@ -359,8 +359,9 @@ TEST_F(Records, CloseIsToldBehindTheControlFramesThatWait) {
 TEST_F(Records, CodesOfCloseAreKeptAndUnknownOnesAreProtocol) {
   for (const auto& [code, reason] :
        {std::pair{1, CloseReason::full}, std::pair{2, CloseReason::leaving},
-        std::pair{9, CloseReason::denied}, std::pair{0, CloseReason::protocol},
-        std::pair{10, CloseReason::protocol}, std::pair{65, CloseReason::protocol},
+        std::pair{9, CloseReason::denied}, std::pair{10, CloseReason::ticket_invalid},
+        std::pair{13, CloseReason::ticket_limit}, std::pair{0, CloseReason::protocol},
+        std::pair{14, CloseReason::protocol}, std::pair{65, CloseReason::protocol},
         std::pair{65535, CloseReason::protocol}}) {
     Rogue rogue{a, b};
     Buffer body(2);

@@ -51,6 +51,7 @@ class Lab {
     std::map<Counter, std::uint64_t> counts;
     std::map<std::pair<DropReason, PeerId>, std::uint64_t> drops;  // by reason, and whose
     std::vector<std::pair<LinkId, CloseReason>> closed;
+    std::vector<std::byte> ticket;  // with Self::holds_ticket
     bool up = true;
     std::uint64_t published = 0;
   };
@@ -327,8 +328,8 @@ class Lab {
       const LinkId here{++next_link_}, there{++next_link_};
       ends_[{i, here}] = {other, there};
       ends_[{other, there}] = {i, here};
-      at(i).core->on_link_up(now_, up(here, other, true));
-      at(other).core->on_link_up(now_, up(there, i, false));
+      at(i).core->on_link_up(now_, up(here, i, other, true));
+      at(other).core->on_link_up(now_, up(there, other, i, false));
       settle(other);
       return;
     }
@@ -337,10 +338,12 @@ class Lab {
     failed.vacant = dials_refused;
     at(i).core->on_dial_failed(now_, failed);
   }
-  LinkUp up(LinkId link, std::size_t peer, bool dialed) {
-    return {link,       at(peer).self.id,    at(peer).self.incarnation, dialed,
-            {},         at(peer).self.flags, at(peer).self.addresses,   {},
-            other_hosts};
+  LinkUp up(LinkId link, std::size_t own, std::size_t peer, bool dialed) {
+    const Self& other = at(peer).self;
+    LinkUp made{link, other.id, other.incarnation, dialed, {}, other.flags, other.addresses, {}, other_hosts};
+    made.is_keyless = other.holds_ticket || at(own).self.holds_ticket;
+    made.ticket = at(peer).ticket;
+    return made;
   }
   void close(std::size_t i, LinkId link, CloseReason why) {
     const auto end = ends_.find({i, link});

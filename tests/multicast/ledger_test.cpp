@@ -86,6 +86,17 @@ TEST(CastLedger, ASilentChildsDutyIsGivenOnOnce) {
   EXPECT_EQ(lab.ledger.next_deadline(), never);
 }
 
+TEST(CastLedger, AChildGetsMoreThanARoundTripHoweverLongThatIs) {
+  Ledger lab;
+  lab.link.rtt = 2 * lab.config.taken_max;
+  lab.send(1);
+
+  lab.pass(lab.link.rtt + lab.config.taken_min);
+  EXPECT_THAT(lab.given, testing::IsEmpty());
+  lab.pass(lab.link.rtt);
+  EXPECT_THAT(lab.given, testing::SizeIs(1));
+}
+
 TEST(CastLedger, WhatAFullWayOutHoldsUpIsNotGivenToAnotherChild) {
   Ledger lab;
   lab.let_wait(lab.config.held_up_bytes, lab.config.held_up_bytes);

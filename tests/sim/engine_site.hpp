@@ -31,6 +31,7 @@ class EngineSite {
   [[nodiscard]] Time clock_of(std::uint32_t node) { return world_.peer(node).now(); }
   [[nodiscard]] Lifecycle& lifecycle() { return world_.lifecycle(); }
   [[nodiscard]] const Traffic& traffic() { return world_.monitors().collector().traffic(); }
+  [[nodiscard]] Transport& transport() { return world_.network().transport(); }
   [[nodiscard]] Disks& disks() { return world_.disks(); }
   [[nodiscard]] DataFolders& folders() { return world_.folders(); }
   // Starts a peer that stores no topic. A leaf has a data folder and an outbox.

@@ -128,7 +128,7 @@ class LifeStorm : public Storm {
     }
     return broken;
   }
-  // Guarantees, for "a subscriber that cannot reach a publisher" without replicas: if its clock "is ahead,
+  // Guarantees, where "a new subscriber cannot reach a publisher" without replicas: if its clock "is ahead,
   // the first new events may become a `late_start` gap". After the storm, only a leaf lacks a direct link.
   bool seems_old(const Process& process, const Sent& sent) {
     return (is_leaf(process.peer) || is_leaf(sent.peer)) && process.clock > sent.clock &&

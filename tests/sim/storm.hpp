@@ -218,7 +218,7 @@ class Storm : public TrueAnswers, public testing::WithParamInterface<int> {
   [[nodiscard]] bool is_running(std::uint32_t peer) const {
     return peers_[peer].is_up && peers_[peer].resumes_at == never;
   }
-  // Guarantees: an old event may count as new if its "time lies after the call, by clocks that differ".
+  // Guarantees: an old event may count as new if "clocks differ so much that its time lies after the call".
   static bool is_old(const Process& process, const Sent& sent) {
     const Duration lead = std::max(sent.clock - process.clock, Duration{0});
     return sent.confirmed != never && sent.confirmed + lead < process.called - seconds{1};

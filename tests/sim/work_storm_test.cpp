@@ -85,7 +85,8 @@ class WorkStorm : public Storm {
     const auto queue = co_await open_queue(peer, name);
     if (!queue) co_return queue.error();
     for (; count > 0; --count) {
-      // Guarantees: an expired lease can arrive late "at a peer where consumers have waited without a pause".
+      // Guarantees: an expired lease can arrive if consumers "have been waiting for messages without a
+      // pause".
       Wait& wait = waits_[{site.peer(peer).incarnation, peer, name}];
       if (wait.takers++ == 0) wait.since = site.now();
       const Time began = wait.since;

@@ -11,6 +11,7 @@
 #include "overlay/wire/event_messages.hpp"
 #include "overlay/wire/leaf_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
+#include "overlay/wire/network_key_messages.hpp"
 #include "overlay/wire/node_messages.hpp"
 #include "overlay/wire/past_messages.hpp"
 #include "overlay/wire/roster_messages.hpp"
@@ -29,9 +30,10 @@ using AllMessages =
                SpliceAnswer, Ping, Pong, Probe, ProbeResult, RosterJoin, RosterWelcome, RosterFetch,
                RosterPage, RosterRanges, RosterWant, RosterGather, RosterSpread, CastTo, News, Vouch, Vouched,
                Offer, Retired, NoRoom, ViewAsk, ViewTell, Direct, AccessDigest, AccessFetch, AccessRules,
-               NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns, LeafHello, LeafWatch,
-               IndexRead, IndexPage, LeafJoin, LeafRoster, LeafFrontiers, LeafFormerMembers, LeafAbsence,
-               Ended, OutageQuery, OutageAnswer, NameUndecided, TakenAsk, WitnessQuery, WitnessAnswer>;
+               AccessScope, AccessQuery, NodeDigest, NodePull, NodePush, VoteRequest, VoteReply, TakenRuns,
+               LeafHello, LeafWatch, IndexRead, IndexPage, LeafJoin, LeafRoster, LeafFrontiers,
+               LeafFormerMembers, LeafAbsence, Ended, OutageQuery, OutageAnswer, NameUndecided, TakenAsk,
+               WitnessQuery, WitnessAnswer, NetworkKeyRequest, NetworkKeyOffer>;
 
 // f.operator()<M>() for each.
 template <class F>

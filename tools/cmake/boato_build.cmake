@@ -21,7 +21,7 @@ if(PROJECT_IS_TOP_LEVEL)
   if(BOATO_QUICK_SANITIZE AND BOATO_SANITIZE MATCHES "^address")
     # Each start of a program would otherwise relocate the sanitizer's tables.
     add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
-  else()
+  elseif(NOT BOATO_WASM)
     include(CheckPIESupported)
     check_pie_supported()
   endif()

@@ -46,10 +46,12 @@ ROOMS = {
     "overlay/peer_core": CORE[:-3],
     "node/store": ["overlay/link", "overlay/order", "node/util"],
     "node/engine": ["include", "node/util"] + CORE,
-    "node/host": ["include", "node/engine", "node/loop", "node/store", "node/util"] + CORE,
+    "node/host": ["include", "node/engine", "node/loop", "node/store", "node/transport", "node/util"] + CORE,
     "node/util": ["include", "overlay/parse"],
     "node/loop": ["include", "node/util"],
-    "node/gateway": ["node/loop", "node/util", "overlay/interest"],
+    "node/transport": ["include", "node/util"],
+    "node/gateway": ["node/loop", "node/transport", "node/util", "overlay/interest"],
+    "node/wasm": ["node/c", "node/engine", "node/host"],
     "node/c": ["node", "node/util"],
     "node": ["node/util", "node/loop", "node/gateway", "node/engine", "node/host", "node/store", "include", "overlay/parse"],
     "tools/topo": ["node/util"],
@@ -65,7 +67,8 @@ FOLDERS = {
     "overlay/core": ["per_topic", "base", "access", "streams", "replicas", "ended", "delivery", "topics", "outbox",
                      "consensus", "directory", "leaves", "fleet", "links", "inspect", "dispatch", "."],
     "node/engine": ["base", "delivery", "publish", "access", "topics", "queues", "requests", "keys", ".", "api"],
-    "node/host": ["base", "config", "net", "storage", "inspect", ".", "api", "topology", "backup"],
+    "node/host": ["base", "config", "net", "storage", "inspect", "devices", ".", "api", "topology", "backup"],
+    "node/wasm": ["shim", "platform", "boundary", "leaf", "calls"],
     "node": ["format", "config", "health", "server/base", "server/hub", "server/messaging", "server/admin", "server/socket",
              "server/process", "http", "cli", "commands", "."],
     "tools/sim": ["engine", "oracles", "metrics", "baselines", "cluster", "checkers", "monitors", "world", "runner", "process", "queues", "names", "identity", "programs", "whatif", "campaign", "mutation", "."],
@@ -135,7 +138,8 @@ def room_of(path):
     if parts[0] in ("include", "tests"):
         return parts[0]
     if parts[0] == "node":
-        return "/".join(parts[:2]) if parts[1] in ("engine", "host", "store", "util", "loop", "gateway", "c") else "node"
+        has_own_room = parts[1] in ("engine", "host", "store", "util", "loop", "transport", "gateway", "c", "wasm")
+        return "/".join(parts[:2]) if has_own_room else "node"
     if parts[0] == "tools":
         return "/".join(parts[:2]) if parts[1] in ("sim", "topo") else "tools"
     return "/".join(parts[:2])

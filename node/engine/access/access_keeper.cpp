@@ -3,30 +3,32 @@
 
 #include "overlay/membership/membership.hpp"
 
+#include <algorithm>
+
 namespace boato {
-namespace {
 
-constexpr std::string_view access_file_header = "boato-access-1\n";
-
-}  // namespace
-
-Result<void> AccessKeeper::load(const std::string& path, std::optional<std::string_view> content) {
+Result<void> AccessKeeper::load(const std::string& path, std::optional<std::string_view> content,
+                                std::string_view journal) {
   if (content) {
     const Error damaged{Errc::bad_config,
-                        path +
+                        path + (journal.empty() ? "" : " or its journal") +
                             " cannot be read, is damaged, or belongs to another network: if you "
                             "remove it, this peer learns the access rules from its neighbours"};
-    if (!content->starts_with(access_file_header)) return damaged;
+    const auto statements = RuleFiles::statements_of(*content, journal);
+    if (!statements) return damaged;
     wire::StatementView statement;
-    for (Bytes rest = bytes(*content).subspan(access_file_header.size()); !rest.empty();
-         rest = rest.subspan(statement.whole.size())) {
-      if (!wire::parse_statement(rest, statement) ||
-          core_.add_rule(statement.whole) >= AccessTable::Merge::malformed)
-        return damaged;
+    for (Bytes rest = bytes(*statements); !rest.empty(); rest = rest.subspan(statement.whole.size())) {
+      if (!wire::parse_statement(rest, statement)) return damaged;
+      const AccessTable::Merge merged = core_.add_rule(statement.whole);
+      if (merged >= AccessTable::Merge::malformed) return damaged;
+      if (merged == AccessTable::Merge::full)
+        return Error{Errc::bad_config,
+                     path + " has more rules than this peer may hold: raise access.rules_max"};
       if (auto same = check_authority(statement); !same) return same;
     }
+    files_.on_loaded(content->size(), journal.size());
   }
-  digest_ = core_.access().digest();
+  revision_ = core_.access().revision();
   if (!settings_.own_grant.empty() &&
       core_.add_rule(bytes(settings_.own_grant)) >= AccessTable::Merge::malformed)
     return Error{Errc::bad_config, "the invitation's grant was signed for another network"};
@@ -76,21 +78,26 @@ void AccessKeeper::note_first_neighbour() {
   if (*joined_guarded_) grants_.note_loss();
 }
 
-void AccessKeeper::follow(Time now) {
-  digest_ = core_.access().digest();
-  share_own_rights();
-  const std::set<PeerId> before = std::exchange(denied_, denied_peers());
-  for (const PeerId& peer : denied_)
-    if (!before.contains(peer))
+void AccessKeeper::log_denials(Time now) {
+  const AccessTable& table = core_.access();
+  const auto log_change = [&](const PeerId& peer) {
+    if (table.denied(peer) && denied_.insert(peer).second)
       log_.line(
           now, LinkId{}, "access.denied",
           {.level = "warn", .peer = &peer, .reason = peer == core_.self().id ? "this peer is denied" : ""});
-  for (const PeerId& peer : before)
-    if (!denied_.contains(peer)) log_.line(now, LinkId{}, "access.allowed", {.peer = &peer});
+    else if (!table.denied(peer) && denied_.erase(peer) > 0)
+      log_.line(now, LinkId{}, "access.allowed", {.peer = &peer});
+  };
+  if (const auto changed = table.changed_since(std::exchange(revision_, table.revision())))
+    std::ranges::for_each(*changed, log_change);
+  else
+    for (const auto& [place, rule] : table.rules()) log_change(rule.subject);
+}
 
-  std::string content{access_file_header};
-  for (const auto& [place, rule] : core_.access().rules()) content += text(rule.statement);
-  const auto written = save_(content);
+void AccessKeeper::follow(Time now) {
+  share_own_rights();
+  log_denials(now);
+  const auto written = files_.save();
   failure_ = written ? std::nullopt : std::optional{written.error()};
   retry_at_ = now + std::chrono::seconds{5};
   if (failure_) log_.write("access.write_failed", {.level = "error", .reason = failure_->detail});

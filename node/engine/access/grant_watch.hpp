@@ -17,14 +17,15 @@ class GrantWatch {
   void note_loss() { has_lost_ = true; }
 
  private:
-  void warn_of_expiry(Time now) const;
+  [[nodiscard]] bool expires_soon(Time now, const Rights& grant) const;
+  void warn_of_expiry(Time now);
 
   const AccessTable& access_;
   const Self& self_;
   HostLog& log_;
-  std::uint64_t digest_ = 0;
+  std::uint64_t revision_ = 0;
   bool was_valid_ = false, has_lost_ = false;
-  Time warn_at_{};
+  Time warn_at_{}, quiet_until_{};
 };
 
 }  // namespace boato

@@ -42,7 +42,7 @@ PartitionRouter::Part PartitionRouter::route(std::string_view key, const Publish
   if (key.empty()) key = options.key;
   if (key.empty()) key = options.producer.name.empty() ? own_id_ : options.producer.name;
   const std::uint32_t among = count() - (BOATO_MUTANT(mutant::last_partition_forgotten) ? 1 : 0);
-  return parts_[parse_count(partition("", key, among).substr(1)).value_or(0)];
+  return parts_[static_cast<std::size_t>(parse_count(partition("", key, among).substr(1)).value_or(0))];
 }
 
 PartitionRouter::Part PartitionRouter::route(std::span<const BatchEvent> events,

@@ -83,8 +83,8 @@ std::string lease_text(queue::LeaseId id) {
 
 std::optional<queue::LeaseId> lease_from_text(std::string_view text) {
   queue::LeaseId id = 0;
-  const auto [end, error] = std::from_chars(text.begin(), text.end(), id, 16);
-  if (text.size() != lease_digits || end != text.end() || error != std::errc{} || id == 0)
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), id, 16);
+  if (text.size() != lease_digits || end != text.data() + text.size() || error != std::errc{} || id == 0)
     return std::nullopt;
   return id;
 }

@@ -110,8 +110,10 @@ class StorePort : public Port {
   // Whether the state of this revision is on disk, or cannot be written.
   [[nodiscard]] virtual bool has_tried_to_store(std::uint64_t revision) const = 0;
   [[nodiscard]] virtual std::optional<Error> catalog_failure() const = 0;
-  // Replaces the saved access rules.
+  // Replaces the saved access rules, and removes their journal.
   virtual Result<void> store_rules(std::string_view content) = 0;
+  // Appends to the journal of the access rules.
+  virtual Result<void> append_rules(std::string_view content) = 0;
 };
 
 }  // namespace boato

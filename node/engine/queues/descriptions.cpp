@@ -36,7 +36,7 @@ Start start_of(const queue::Settings& settings) {
 
 Contract contract_of(const QueueOptions& options) {
   const auto* const kind =
-      std::ranges::find(start_kinds, options.from.kind(), &std::pair<Start::Kind, PastKind>::first);
+      &*std::ranges::find(start_kinds, options.from.kind(), &std::pair<Start::Kind, PastKind>::first);
   Contract contract =
       queue::contract_of({options.lease, options.tries_max, options.depth_max, options.keyed,
                           options.discard ? std::string{queue::discarding_target} : options.dead_letter,

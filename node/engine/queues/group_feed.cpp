@@ -88,8 +88,8 @@ Event GroupFeed::note_handed(Lease lease) {
     window_ /= 2;
     drained_at_ = progress_at_;
   }
-  window_ =
-      std::max<std::uint64_t>(1, std::min({window_, group_window_max, group_window_bytes / cost_of(event)}));
+  window_ = std::max<std::uint64_t>(
+      1, std::min<std::uint64_t>({window_, group_window_max, group_window_bytes / cost_of(event)}));
   QueueAccess::hand_out(lease);
   handed_bytes_ += cost_of(event);
   handed_.push_back(std::move(lease));

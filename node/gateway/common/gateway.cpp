@@ -212,8 +212,8 @@ GatewayStatus Gateway::status() {
   GatewayStatus status;
   call([&] {
     status = {shared_.protocol, context_.addresses, context_.counts, 0, shared_.memory, {}};
-    status.certificate_expires_us = certificate_expires_us(shared_.tls);
-    status.revocations = revocations_validity(shared_.tls);
+    status.certificate_expires_us = transport::certificate_expires_us(shared_.tls);
+    status.revocations = transport::revocations_validity(shared_.tls);
     std::vector<std::shared_ptr<Connection>> all = all_connections();
     std::erase_if(all, [](const auto& connection) { return connection->closed(); });
     status.open = all.size();

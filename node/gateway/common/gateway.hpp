@@ -16,7 +16,7 @@ struct GatewayStatus {
   std::size_t open = 0, buffered_bytes = 0;
   std::vector<ClientInfo> clients;  // those with the most unsent bytes
   std::uint64_t certificate_expires_us = 0;
-  Validity revocations{};
+  transport::Validity revocations{};
   std::vector<LimitUse> limits{};
 };
 

@@ -1,6 +1,4 @@
 # SPDX-License-Identifier: Apache-2.0
-find_library(BOATO_WSLAY wslay REQUIRED)
-find_path(BOATO_BEAST boost/beast/http/parser.hpp REQUIRED)
 
 boato_gateway(mqtt
   SOURCES
@@ -43,8 +41,5 @@ boato_gateway(mqtt
     state/record.cpp
     state/record_store.cpp
     state/saved_messages.cpp
-    websocket/upgrade.cpp
-    websocket/websocket.cpp
-  LINK OpenSSL::Crypto ${BOATO_WSLAY})
+    websocket/websocket.cpp)
 boato_unit(boato_mqtt node_gateway_mqtt ${CMAKE_CURRENT_SOURCE_DIR})
-target_include_directories(boato_mqtt SYSTEM PRIVATE ${BOATO_BEAST})

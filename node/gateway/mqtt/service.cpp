@@ -49,7 +49,7 @@ class MqttService final : public Service {
                                                 std::string_view listener) override {
     if (!uses_websocket(listener))
       return std::make_shared<ClientHandler>(broker_, registry_, opener_, std::move(client));
-    auto socket = std::make_shared<WebSocket>(broker_.context.loop, origins_, std::move(client));
+    auto socket = std::make_shared<WebSocket>(broker_.context.loop, upgrades_, std::move(client));
     socket->carry(std::make_shared<ClientHandler>(broker_, registry_, opener_, socket));
     return socket;
   }
@@ -120,9 +120,14 @@ class MqttService final : public Service {
   std::unique_ptr<Table> table_;
   Broker broker_;
   // A browser sends no password by itself, but it does send its certificate.
-  OriginRule origins_{broker_.context.settings.list("mqtt.ws_origins"),
-                      !broker_.context.settings.text("gateway.users_file").empty() &&
-                          broker_.context.settings.text("gateway.tls_client_ca_file").empty()};
+  transport::UpgradeRule upgrades_{
+      .subprotocol = "mqtt",
+      .needs_subprotocol = true,
+      .origins = {broker_.context.settings.list("mqtt.ws_origins"),
+                  !broker_.context.settings.text("gateway.users_file").empty() &&
+                      broker_.context.settings.text("gateway.tls_client_ca_file").empty()},
+      .other_protocol = "this port takes MQTT over WebSocket only",
+      .other_origin = "pages of this origin may not connect: add it to mqtt.ws_origins"};
   Closer closer_{broker_};
   Registry registry_{broker_, closer_};
   Opener opener_{broker_, closer_, registry_};

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <boato/access.hpp>
 
+#include "node/host/api/access_view.hpp"
 #include "node/host/api/identities.hpp"
 #include "node/host/api/peer_impl.hpp"
 #include "node/host/base/clock.hpp"
@@ -34,7 +35,10 @@ Result<void> merge_rule(Host& host, Bytes statement) {
     case Merge::changed:
     case Merge::same: break;
     case Merge::outdated: return Error{Errc::conflict, "a later rule for this peer exists"};
-    case Merge::full: return Error{Errc::too_large, "the overlay has reached its limit of access rules"};
+    case Merge::full:
+      return Error{Errc::too_large, "this peer has reached its limit of " +
+                                        std::to_string(host.settings().core.access.rules_max) +
+                                        " access rules: raise access.rules_max on all nodes"};
     case Merge::not_allowed:
       return Error{
           Errc::not_allowed,
@@ -66,6 +70,34 @@ Result<void> rule_on_peer(Peer& peer, const PeerId& other, wire::AccessVerb verb
   return impl.common->inbox.call(sign_and_merge).value_or(Error{Errc::closed, "the peer is closed"});
 }
 
+AccessRule public_rule(const SignedRule& rule) {
+  const auto& [publish, subscribe, administer] = rule.rights.patterns;
+  return {rule.subject, static_cast<AccessRule::Kind>(rule.verb),
+          Grant{publish, subscribe, administer, wall_time_at(rule.rights.expires_us), rule.issues_tickets},
+          rule.issuer, wall_time_at(rule.version)};
+}
+
+AccessView view_of_rules(const Peer& peer, std::optional<std::span<const PeerId>> subjects) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  AccessView view;
+  impl.common->inbox.call([&] {
+    const AccessConfig& config = impl.host->settings().core.access;
+    const PeerCore& core = impl.host->core();
+    view = {{config.authority, {}},
+            core.access().is_partial(),
+            config.rules_max,
+            wall_time_at(core.grants_erased_before_us())};
+    const AccessTable::Rules& rules = core.access().rules();
+    if (!subjects)
+      for (const auto& [place, rule] : rules) view.state.rules.push_back(public_rule(rule));
+    for (const PeerId& subject : subjects.value_or(std::span<const PeerId>{}))
+      for (auto at = rules.lower_bound({subject, false}); at != rules.end() && at->first.first == subject;
+           ++at)
+        view.state.rules.push_back(public_rule(at->second));
+  });
+  return view;
+}
+
 }  // namespace
 
 std::string_view to_string(AccessRule::Kind kind) {
@@ -73,20 +105,11 @@ std::string_view to_string(AccessRule::Kind kind) {
   return kind == AccessRule::Kind::deny ? "deny" : "allow";
 }
 
-AccessState access_state(const Peer& peer) {
-  const PeerImpl& impl = PeerAccess::impl(peer);
-  AccessState state;
-  impl.common->inbox.call([&] {
-    state.authority = impl.host->settings().core.access.authority;
-    for (const auto& [place, rule] : impl.host->core().access().rules()) {
-      const auto& [publish, subscribe, administer] = rule.rights.patterns;
-      state.rules.push_back({rule.subject, static_cast<AccessRule::Kind>(rule.verb),
-                             Grant{publish, subscribe, administer, wall_time_at(rule.rights.expires_us)},
-                             rule.issuer, wall_time_at(rule.version)});
-    }
-  });
-  return state;
+AccessView access_view(const Peer& peer) { return view_of_rules(peer, std::nullopt); }
+AccessView access_view(const Peer& peer, std::span<const PeerId> subjects) {
+  return view_of_rules(peer, subjects);
 }
+AccessState access_state(const Peer& peer) { return access_view(peer).state; }
 
 Result<void> deny_peer(Peer& peer, const PeerId& other) {
   return rule_on_peer(peer, other, wire::AccessVerb::deny);
@@ -115,7 +138,9 @@ Result<std::string> sign_rule(const std::string& authority_key_file, std::string
                  static_cast<wire::AccessVerb>(rule.kind),
                  std::max(wall_now_us(), microseconds_of(rule.issued) + 1),
                  rights,
-                 {}});
+                 {},
+                 true,
+                 rule.kind == AccessRule::Kind::grant && rule.grant.issues_tickets});
   if (statement.empty())
     return Error{Errc::too_large, "the patterns of a grant may have about 2,000 bytes together"};
   return std::string{text(statement)};

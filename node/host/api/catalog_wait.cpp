@@ -10,7 +10,7 @@
 namespace boato {
 namespace {
 
-// Both count from the last new record.
+// Both count from the last new record or rule.
 constexpr Duration catalog_stall_max = std::chrono::seconds{15},
                    catalog_dial_within = std::chrono::seconds{5};
 
@@ -62,7 +62,8 @@ ApiCall<void> catalog_call(PeerCommon& peer, bool needs_storage_nodes) {
     co_return {};
   const Time since = engine.now();
   Time grown_at = since;
-  for (std::size_t records = 0;; records = std::max(records, directory.size())) {
+  const auto learned = [&] { return directory.size() + engine.core().access().rules().size(); };
+  for (std::size_t records = 0;; records = std::max(records, learned())) {
     const auto compared =
         (needs_storage_nodes ? compare_with_storage_nodes : compare_with_neighbour)(engine, since);
     if (compared || engine.now() - grown_at >
@@ -70,11 +71,28 @@ ApiCall<void> catalog_call(PeerCommon& peer, bool needs_storage_nodes) {
       co_return compared;
     const Time again = engine.now() + std::chrono::milliseconds{5};
     co_await engine.calls().sleep_until(again);
-    if (directory.size() > records) grown_at = engine.now();
+    if (learned() > records) grown_at = engine.now();
   }
 }
 
+ApiCall<void> subject_call(PeerCommon& peer, PeerId subject) {
+  Engine& engine = *peer.engine;
+  const Time until = engine.now() + catalog_dial_within;
+  while (!engine.core().ask_for_rules(engine.now(), subject) && engine.core().links().parent()) {
+    if (engine.now() > until)
+      co_return Error{Errc::timeout, "the parent of this leaf has not sent that peer's rules in time"};
+    const Time again = engine.now() + std::chrono::milliseconds{5};
+    co_await engine.calls().sleep_until(again);
+  }
+  co_return {};
+}
+
 }  // namespace
+
+Result<void> await_rules_of(const Peer& peer, const PeerId& subject) {
+  PeerCommon& common = *PeerAccess::impl(peer).common;
+  return await_call(common, subject_call(common, subject));
+}
 
 Result<void> await_whole_catalog(const Peer& peer) {
   PeerCommon& common = *PeerAccess::impl(peer).common;

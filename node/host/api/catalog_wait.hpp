@@ -12,5 +12,7 @@ namespace boato {
 // For a listing, which must also work in a minority. A guest, or a peer that still catches up, compares with
 // one other peer. Errors: timeout, closed.
 [[nodiscard]] Result<void> await_catalog(const Peer& peer);
+// A leaf that has a parent fetches the subject's access rules. Errors: timeout, closed.
+[[nodiscard]] Result<void> await_rules_of(const Peer& peer, const PeerId& subject);
 
 }  // namespace boato

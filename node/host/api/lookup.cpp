@@ -27,7 +27,7 @@ std::string registered_name(const Peer& peer, const PeerId& id) {
   const PeerImpl& impl = PeerAccess::impl(peer);
   const auto name = impl.common->inbox.call([&] {
     const NodeEntry* node = impl.host->core().nodes().find(id);
-    return node ? node->name : std::string{};
+    return node ? node->name : impl.host->observers().devices().name_of(id);
   });
   return name.value_or("");
 }

@@ -19,7 +19,7 @@ namespace boato {
 // The partitions of a name. With a time above 0, it may ask the neighbours.
 [[nodiscard]] PartitionLayout find_partitions(const Peer& peer, const std::string& name,
                                               Duration within = {});
-// The name of a node in the register, whether it is up or not. Empty for other peers.
+// The name of a node in the register or of a listed device, whether it is up or not. Empty for other peers.
 [[nodiscard]] std::string registered_name(const Peer& peer, const PeerId& id);
 
 enum class LookupFor : std::uint8_t { reading, administration };

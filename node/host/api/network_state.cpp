@@ -21,6 +21,22 @@ NetworkState network_state(const Peer& peer) {
   return state;
 }
 
+std::vector<UrlCheck> check_urls(Peer& peer) {
+  const PeerImpl& impl = PeerAccess::impl(peer);
+  const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{12};
+  impl.common->inbox.call([&] { impl.host->connectivity().network().test_urls(impl.host->now()); });
+  std::vector<UrlCheck> checks;
+  for (bool is_testing = true; is_testing && std::chrono::steady_clock::now() < until;) {
+    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+    is_testing = false;
+    impl.common->inbox.call([&] {
+      is_testing = impl.host->connectivity().network().is_testing_urls();
+      checks = impl.host->connectivity().seeds().url_checks();
+    });
+  }
+  return checks;
+}
+
 std::vector<AddressReach> check_addresses(Peer& peer) {
   const PeerImpl& impl = PeerAccess::impl(peer);
   const auto until = std::chrono::steady_clock::now() + AddressChecks::check_within;

@@ -9,6 +9,7 @@
 #include "node/util/printable.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/fleet/node_register.hpp"
+#include "overlay/membership/genesis.hpp"
 #include "overlay/wire/attributes.hpp"
 
 #include <algorithm>
@@ -189,9 +190,14 @@ Identities nodes_fitting(const Peer& peer, const std::string& name, bool for_acc
 }
 
 Error ambiguous_name(const std::string& name, const Identities& identities) {
+  constexpr std::size_t listed_max = 20;
   std::string list;
+  std::size_t listed = 0;
   for (const auto& [id, state] : identities)
-    list.append(list.empty() ? "" : ", ").append(to_text(id)).append(" (").append(state).append(")");
+    if (listed++ < listed_max)
+      list.append(list.empty() ? "" : ", ").append(to_text(id)).append(" (").append(state).append(")");
+  if (listed > listed_max)
+    list += " and " + std::to_string(listed - listed_max) + " more ('boato devices --name' lists devices)";
   return {Errc::bad_name, "several peers fit '" + printable(name) + "': " + list + "; give one of these ids"};
 }
 

@@ -60,7 +60,8 @@ Result<void> read_options(Options& options, HostParts& parts, std::optional<Invi
 Result<void> check_options(Options options) {
   HostParts parts;
   std::optional<InvitedPeer> invited;
-  return read_options(options, parts, invited);
+  if (auto read = read_options(options, parts, invited); !read) return read;
+  return WebLayers{parts.settings}.load();
 }
 
 Result<void> check_declaration(const std::string& name, const Contract& contract) {

@@ -23,7 +23,9 @@ void write_rules(Job& job, FileWriter& file) {
   const PeerImpl& impl = PeerAccess::impl(job.peer);
   std::vector<queue::Buffer> statements;
   impl.common->inbox.call([&] {
-    for (const auto& [place, rule] : impl.host->core().access().rules()) statements.push_back(rule.statement);
+    const AccessTable& table = impl.host->core().access();
+    for (const auto& [place, rule] : table.rules()) statements.push_back(rule.statement);
+    for (const auto& [subject, grant] : table.superseded()) statements.push_back(grant.statement);
   });
   for (const queue::Buffer& statement : statements) file.add(Rule{statement});
   job.totals.rules = statements.size();

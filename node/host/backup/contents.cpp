@@ -8,6 +8,8 @@
 #include "overlay/queue/settings.hpp"
 #include "overlay/wire/attributes.hpp"
 
+#include <set>
+
 namespace boato::backup {
 namespace {
 
@@ -124,9 +126,14 @@ Result<BackupListing> inspect_backup_file(const InputFile& file) {
     totals.queues += one.declaration ? 1U : 0U;
     totals.messages += one.messages.count;
   }
-  for (const std::string& rule : contents->rules) listing.rules.push_back(*read_signed_rule(rule));
+  // A superseded grant follows its successor, and gives no rights.
+  std::set<PeerId> granted;
+  for (const std::string& statement : contents->rules)
+    if (AccessRule rule = *read_signed_rule(statement);
+        rule.kind != AccessRule::Kind::grant || granted.insert(rule.peer).second)
+      listing.rules.push_back(std::move(rule));
   totals.topics = listing.topics.size();
-  totals.rules = listing.rules.size();
+  totals.rules = contents->rules.size();
   totals.missing = contents->summary.missing;
   return listing;
 }

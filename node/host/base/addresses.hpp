@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-// Addresses as people write them, as the overlay keeps them, and as sockets take them.
+// Addresses as the overlay keeps them, and as sockets take them.
 #pragma once
 
 #include <boato/result.hpp>
 
+#include "node/host/base/endpoint.hpp"
 #include "overlay/base/address_kinds.hpp"
 
 #include <sys/socket.h>
@@ -14,19 +15,6 @@
 #include <vector>
 
 namespace boato {
-
-// "host:port" or "ID@host:port": then whoever answers must be that peer.
-struct Endpoint {
-  std::string text;
-  std::string host;
-  std::uint16_t port = 0;
-  std::optional<PeerId> id{};
-  std::optional<Address> address{};  // if `host` is an IP address without a zone
-  std::string zone{};                // of an IPv6 address: the name or the number of an interface
-};
-
-// Errors: bad_config.
-[[nodiscard]] Result<Endpoint> parse_endpoint(std::string_view text);
 
 struct SocketAddress {
   sockaddr_storage storage{};

@@ -2,6 +2,7 @@
 #include "node/host/config/admission.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace boato {
 namespace {
@@ -50,9 +51,7 @@ AdmissionGate::Entry AdmissionGate::enter(Time now, const Ip& ip) {
   Entry entry;
   if (!loopback(ip)) {
     const Source& from = source(now, ip);
-    if (from.blocked_until > now)
-      entry.why = Refusal::blocked;
-    else if (from.strangers >= limits_.strangers_per_address_max)
+    if (from.strangers >= limits_.strangers_per_address_max)
       entry.why = Refusal::per_address;
     else if (nets_[net_of(ip)] >= limits_.strangers_per_net_max)
       entry.why = Refusal::per_net;
@@ -63,10 +62,10 @@ AdmissionGate::Entry AdmissionGate::enter(Time now, const Ip& ip) {
   }
   if (strangers_.size() >= limits_.strangers_max) {
     entry.evicted = strangers_.begin()->first;
-    leave(now, *entry.evicted, false);
+    leave(now, *entry.evicted);
   }
   entry.ticket = next_++;
-  strangers_.emplace(entry.ticket, ip);
+  strangers_.emplace(entry.ticket, Stranger{ip});
   if (!loopback(ip)) {
     ++source(now, ip).strangers;
     ++nets_[net_of(ip)];
@@ -74,44 +73,55 @@ AdmissionGate::Entry AdmissionGate::enter(Time now, const Ip& ip) {
   return entry;
 }
 
-bool AdmissionGate::begin(Time now, Ticket ticket) {
+bool AdmissionGate::begin(Time now, Ticket ticket, bool has_key) {
   const auto at = strangers_.find(ticket);
   if (at == strangers_.end()) return false;
   tokens_ = std::min(limits_.handshakes_burst, tokens_ + seconds(now - filled_) * limits_.handshakes_per_s);
   filled_ = now;
-  Source* from = loopback(at->second) ? nullptr : &source(now, at->second);
+  Stranger& stranger = at->second;
+  Source* from = loopback(stranger.ip) ? nullptr : &source(now, stranger.ip);
   if (from) {
     from->tokens = std::min(limits_.address_handshakes_burst,
                             from->tokens + seconds(now - from->filled) * limits_.address_handshakes_per_s);
     from->filled = now;
   }
-  if (tokens_ < 1 || (from && from->tokens < 1)) {
+  const bool is_over_rate = from && from->tokens < 1;
+  const bool may_borrow = has_key && tokens_ > limits_.handshakes_burst / 2;
+  if (tokens_ < 1 || (is_over_rate && !may_borrow)) {
     ++refused_;
     return false;
   }
   tokens_ -= 1;
-  if (from) from->tokens -= 1;
+  stranger.has_common_token = true;
+  stranger.has_address_token = from && !is_over_rate;
+  if (stranger.has_address_token) from->tokens -= 1;
   return true;
 }
 
-void AdmissionGate::leave(Time now, Ticket ticket, bool failed) {
+void AdmissionGate::refund(Ticket ticket) {
   const auto at = strangers_.find(ticket);
   if (at == strangers_.end()) return;
-  const Ip ip = at->second;
+  if (std::exchange(at->second.has_common_token, false)) tokens_ += 1;
+  if (std::exchange(at->second.has_address_token, false)) sources_.at(at->second.ip).tokens += 1;
+}
+
+void AdmissionGate::leave(Time now, Ticket ticket) {
+  const auto at = strangers_.find(ticket);
+  if (at == strangers_.end()) return;
+  const Ip ip = at->second.ip;
   strangers_.erase(at);
   if (loopback(ip)) return;
   if (const auto net = nets_.find(net_of(ip)); net != nets_.end() && --net->second == 0) nets_.erase(net);
   Source& from = source(now, ip);
   if (from.strangers > 0) --from.strangers;
-  if (!failed) return;
-  if (now - from.minute > std::chrono::minutes{1}) {
-    from.minute = now;
-    from.failures = 0;
-  }
-  if (++from.failures < limits_.failed_per_minute_max) return;
-  from.failures = 0;
-  from.blocked_until = now + std::chrono::minutes{1U << std::min(from.blocks, 6U)};
-  ++from.blocks;
+}
+
+std::uint64_t AdmissionGate::refusals_to_log(Time now, const Ip& ip) {
+  Source& from = source(now, ip);
+  ++from.unlogged;
+  if (now < from.log_at) return 0;
+  from.log_at = now + std::chrono::minutes{1};
+  return std::exchange(from.unlogged, 0);
 }
 
 }  // namespace boato

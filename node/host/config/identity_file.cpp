@@ -232,7 +232,7 @@ Result<bool> raise_incarnation(const std::string& folder, Incarnation least) {
 
 // The identity goes last, so that an interrupted call can be repeated.
 Result<void> DataFolder::replace_identity(const Key32& seed) const {
-  for (const char* name : {"/identity.pub", "/access", "/nodes"})
+  for (const char* name : {"/identity.pub", "/access", "/nodes", "/network-keys"})
     if (const std::string path = path_ + name; ::unlink(path.c_str()) != 0 && errno != ENOENT)
       return system_fault("cannot remove " + path);
   return replace_file(path_ + "/identity", {reinterpret_cast<const char*>(seed.data()), seed.size()});

@@ -2,7 +2,7 @@
 #include "node/host/config/invited_peer.hpp"
 
 #include "node/host/config/key_print.hpp"
-#include "node/util/file_text.hpp"
+#include "node/util/units.hpp"
 #include "overlay/interest/json_lexer.hpp"
 
 #include <sodium.h>
@@ -53,20 +53,16 @@ bool read_invitation_key(const std::string& base64, Key32& key) {
 }
 
 // The JSON object in the line. It is empty if the checksum does not match.
-Result<std::string> invitation_object(const std::string& given) {
-  // An error names a file, and must never show a line, which is a secret.
-  const bool is_line = given.find(':') != std::string::npos && ::access(given.c_str(), F_OK) != 0;
-  Result<std::string> line = is_line ? given : read_file(given, std::size_t{64} << 10);
-  if (!line) return line;
-  std::erase_if(*line, [](unsigned char letter) { return letter <= ' ' || letter > '~'; });
-  if (!line->starts_with(invitation_stem))
+Result<std::string> invitation_object(std::string line) {
+  std::erase_if(line, [](unsigned char letter) { return letter <= ' ' || letter > '~'; });
+  if (!line.starts_with(invitation_stem))
     return Error{Errc::bad_config, "this is no invitation: 'boato invite NAME' writes one"};
-  line->erase(0, invitation_stem.size());
-  if (!line->starts_with("1:"))
+  line.erase(0, invitation_stem.size());
+  if (!line.starts_with("1:"))
     return Error{Errc::bad_config, "the invitation is of a later release: upgrade this program"};
-  const std::size_t colon = std::max<std::size_t>(line->rfind(':'), 2);
-  const std::string object = invitation_bytes(line->substr(2, colon - 2));
-  return line->substr(colon) == ':' + checksum(object) ? object : std::string{};
+  const std::size_t colon = std::max<std::size_t>(line.rfind(':'), 2);
+  const std::string object = invitation_bytes(line.substr(2, colon - 2));
+  return line.substr(colon) == ':' + checksum(object) ? object : std::string{};
 }
 
 }  // namespace
@@ -76,8 +72,8 @@ InvitedPeer::~InvitedPeer() {
   sodium_memzero(identity.data(), identity.size());
 }
 
-Result<void> InvitedPeer::read(Options& options) {
-  const auto object = invitation_object(options.invitation);
+Result<void> InvitedPeer::read_line(std::string line, Options& options) {
+  const auto object = invitation_object(std::move(line));
   if (!object) return object.error();
   auto fields = invitation_fields(*object);
   grant = invitation_bytes(fields["grant"]);

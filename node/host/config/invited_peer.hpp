@@ -21,6 +21,8 @@ struct InvitedPeer {
 
   // Puts the public parts of the invitation into the options. Errors: bad_config.
   [[nodiscard]] Result<void> read(Options& options);
+  // The same without I/O, for a line that the caller has read.
+  [[nodiscard]] Result<void> read_line(std::string line, Options& options);
 };
 
 }  // namespace boato

@@ -2,11 +2,8 @@
 #include "node/host/config/key_print.hpp"
 
 #include "overlay/base/bytes.hpp"
-#include "overlay/base/check.hpp"
 #include "overlay/link/identity.hpp"
 #include "overlay/link/sodium.hpp"
-
-#include <sys/random.h>
 
 namespace boato {
 
@@ -28,13 +25,6 @@ std::string checksum(std::string_view text) {
   const Bytes part = std::as_bytes(std::span{text});
   const auto digest = sodium_crypto().hash(personal("boato/1 checksum"), {&part, 1});
   return to_hex(view(digest).first(8));
-}
-
-Key32 fresh_key() {
-  Key32 key{};
-  BOATO_CHECK(::getrandom(key.data(), key.size(), 0) ==
-              static_cast<ssize_t>(key.size()));  // 32 bytes never come in parts
-  return key;
 }
 
 }  // namespace boato

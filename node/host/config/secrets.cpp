@@ -3,10 +3,7 @@
 
 #include "node/host/config/identity_file.hpp"
 
-#include <sodium.h>
-
 #include <filesystem>
-#include <memory>
 
 namespace boato {
 namespace {
@@ -20,17 +17,6 @@ Result<void> read_network_key(const std::string& path, const char* what, std::op
 }
 
 }  // namespace
-
-void Secrets::Free::operator()(Secrets* secrets) const {
-  std::destroy_at(secrets);
-  sodium_free(secrets);
-}
-
-Result<Secrets::Owner> Secrets::make() {
-  void* memory = sodium_init() < 0 ? nullptr : sodium_malloc(sizeof(Secrets));
-  if (memory == nullptr) return Error{Errc::internal, "libsodium cannot be initialised on this machine"};
-  return Owner{std::construct_at(static_cast<Secrets*>(memory))};
-}
 
 Result<void> Secrets::read_network_keys(const std::string& path) {
   if (path.empty()) return {};

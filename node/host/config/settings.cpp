@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdlib>
 #include <cstring>
 #include <limits>
 
@@ -59,6 +60,12 @@ bool read_value(std::string_view text, Rotation& value) {
     return true;
   }
   return false;
+}
+
+// A path: the operating system would end it at its first NUL.
+bool read_value(std::string_view text, std::string& value) {
+  value = text;
+  return text.find('\0') == std::string_view::npos;
 }
 
 struct Key {
@@ -198,6 +205,10 @@ constexpr Key keys[]{
     key(
         "access.authority", [](Settings& s) -> auto& { return s.core.access.authority; }),
     key(
+        "access.rules_max", [](Settings& s) -> auto& { return s.core.access.rules_max; }),
+    key(
+        "access.keep_expired", [](Settings& s) -> auto& { return s.core.access.keep_expired; }),
+    key(
         "access.local_check", [](Settings& s) -> auto& { return s.check_own_rights; }),
     key(
         "network.relay", [](Settings& s) -> auto& { return s.core.relay.enabled; }),
@@ -207,12 +218,27 @@ constexpr Key keys[]{
         "network.discover", [](Settings& s) -> auto& { return s.discover; }),
     key(
         "network.open", [](Settings& s) -> auto& { return s.open; }),
+    key(
+        "network.tls_cert_file", [](Settings& s) -> auto& { return s.web.certificate_file; }),
+    key(
+        "network.tls_key_file", [](Settings& s) -> auto& { return s.web.key_file; }),
+    key(
+        "network.tls_ca_file", [](Settings& s) -> auto& { return s.web.authorities_file; }),
+    key(
+        "tickets.accept", [](Settings& s) -> auto& { return s.tickets.accepts; }),
+    key(
+        "tickets.bytes_per_s", [](Settings& s) -> auto& { return s.tickets.bytes_per_s; }),
+    key(
+        "tickets.memory_max", [](Settings& s) -> auto& { return s.tickets.memory_max; }),
+    key(
+        "tickets.topics_max", [](Settings& s) -> auto& { return s.core.access.ticket_topics_max; }),
 };
 
 // Keys that have an option of their own, or take a list.
 constexpr std::string_view other_keys[]{"network.name",   "network.key_file",  "network.listen",
                                         "network.join",   "network.advertise", "node.site",
-                                        "replicas.place", "access.frame_log"};
+                                        "replicas.place", "access.frame_log",  "network.trusted_proxies",
+                                        "tickets.origins"};
 
 // An item may be a list itself, as the ready line prints it.
 std::vector<std::string> split_all(const std::vector<std::string>& lists) {
@@ -265,11 +291,42 @@ Result<void> apply(Settings& settings, Options& options, const std::string& name
     for (const std::string& text : parse_list(value)) {
       const auto endpoint = parse_endpoint(text);
       if (!endpoint) return endpoint.error();
-      settings.advertise.push_back(*endpoint);
+      // Records carry only addresses. A URL reaches other peers in invitations.
+      if (!endpoint->is_url()) settings.advertise.push_back(*endpoint);
+    }
+  } else if (name == "tickets.origins") {
+    settings.tickets.origins = parse_list(value);
+  } else if (name == "network.trusted_proxies") {
+    for (const std::string& text : parse_list(value)) {
+      const auto range = parse_address_range(text);
+      if (!range)
+        return Error{Errc::bad_config,
+                     name + ": '" + text + "' is not an IP address, or a range such as 10.0.0.0/8"};
+      settings.web.trusted_proxies.push_back(*range);
     }
   } else {
     return Error{Errc::bad_config, "there is no key '" + name + "'" + did_you_mean(name, setting_names())};
   }
+  return {};
+}
+
+Result<void> check_tickets(const Settings& settings) {
+  const TicketSettings& tickets = settings.tickets;
+  for (const std::string& origin : tickets.origins)
+    if (const std::size_t scheme = origin.find("://");
+        origin != "*" && (scheme == std::string::npos || origin.find('/', scheme + 3) != std::string::npos))
+      return Error{Errc::bad_config,
+                   "tickets.origins: '" + origin + "' is not an origin such as https://example.org"};
+  if (!tickets.accepts) return {};
+  if (tickets.bytes_per_s == 0 || tickets.memory_max == 0 || settings.core.access.ticket_topics_max == 0)
+    return Error{Errc::bad_config,
+                 "tickets.bytes_per_s, tickets.memory_max and tickets.topics_max must be above 0"};
+  if (!settings.core.access.authority || settings.leaf)
+    return Error{
+        Errc::bad_config,
+        "tickets.accept needs an overlay with an authority (access.authority), and a peer that is no leaf"};
+  if (std::ranges::none_of(settings.listen, &Endpoint::is_url))
+    return Error{Errc::bad_config, "tickets.accept needs a ws:// or wss:// URL in network.listen"};
   return {};
 }
 
@@ -284,6 +341,8 @@ Result<void> check_positive(const Settings& settings) {
       {"limits.strangers_max", settings.admission.strangers_max},
       {"limits.publisher_events_per_s", settings.core.access.publisher_events_per_s},
       {"limits.publisher_bytes_per_s", settings.core.access.publisher_bytes_per_s},
+      {"access.rules_max", settings.core.access.rules_max},
+      {"access.keep_expired", static_cast<std::size_t>(settings.core.access.keep_expired.count())},
       {"limits.verifications_per_s", settings.verifications_per_s},
       {"limits.link_age_max", static_cast<std::size_t>(settings.link_age_max.count())},
       {"limits.link_bytes_max", settings.link_bytes_max},
@@ -388,9 +447,11 @@ Result<Settings> read_settings(Options& options) {
     auto endpoint = parse_endpoint(text);
     if (!endpoint) return endpoint.error();
     if (!endpoint->address)
-      return Error{
-          Errc::bad_config,
-          "listen: '" + text + "' must be an IP address and a port, e.g. 127.0.0.1:7470 or 0.0.0.0:7470"};
+      return Error{Errc::bad_config,
+                   "listen: '" + text +
+                       (endpoint->is_url()
+                            ? "' must have an IP address as its host, e.g. wss://0.0.0.0:443/boato"
+                            : "' must be an IP address and a port, e.g. 127.0.0.1:7470 or 0.0.0.0:7470")};
     if (options.network_key_file.empty() && options.invitation.empty() && !settings.open &&
         !is_loopback(*endpoint->address))
       return Error{Errc::not_allowed, "listening on " + text +
@@ -404,8 +465,13 @@ Result<Settings> read_settings(Options& options) {
     if (endpoint->port == 0)
       return Error{Errc::bad_config,
                    "join: '" + text + "' has port 0: write the port the other peer listens on"};
+    const auto proxy = proxy_for(*endpoint, [](const char* variable) { return std::getenv(variable); });
+    if (!proxy) return proxy.error();
+    if (*proxy) settings.web.proxies.emplace(text, **proxy);
     settings.join.push_back(std::move(*endpoint));
   }
+  if (auto checked = check_tickets(settings); !checked) return checked.error();
+  settings.web.has_network_key = !options.network_key_file.empty() || !options.invitation.empty();
   return settings;
 }
 

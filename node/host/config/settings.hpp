@@ -4,11 +4,14 @@
 
 #include <boato/peer.hpp>
 
+#include "node/host/base/address_range.hpp"
 #include "node/host/base/addresses.hpp"
 #include "node/host/config/admission.hpp"
+#include "node/host/config/http_proxy.hpp"
 #include "overlay/core/base/core_config.hpp"
 #include "overlay/link/link_config.hpp"
 
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,11 +23,29 @@ inline constexpr std::string_view discovery_needs_key =
     "network.discover needs a network key, or anyone on the segment could join: set network.key_file "
     "(boato key new), or network.open = true";
 
+// For links in WebSockets and behind proxies.
+struct WebSettings {
+  std::string certificate_file, key_file, authorities_file;
+  std::vector<AddressRange> trusted_proxies;
+  std::map<std::string, HttpProxy> proxies;  // by the text of a URL in `join`
+  bool has_network_key = false;
+};
+
+// For the holders of tickets at this peer's WebSocket listeners.
+struct TicketSettings {
+  bool accepts = false;
+  std::vector<std::string> origins;  // empty: only the pages of the listener's own host
+  std::size_t bytes_per_s = std::size_t{1} << 20;
+  std::size_t memory_max = std::size_t{8} << 20;
+};
+
 struct Settings {
   CoreConfig core;
   LinkLimits link;
   AdmissionLimits admission;
   std::vector<Endpoint> listen, join, advertise;
+  WebSettings web;
+  TicketSettings tickets;
   std::optional<bool> storage;  // node.storage; empty: a peer stores if it has a data folder
   bool leaf = false;
   bool outbox = true;  // applies to a peer that has a data folder and stores no replicas

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/inspect/change_journal.hpp"
 
-#include "node/host/storage/timeline_file.hpp"
+#include "node/host/storage/line_file.hpp"
 #include "node/loop/loop.hpp"
 
 #include <algorithm>
@@ -12,6 +12,7 @@
 namespace boato {
 namespace {
 
+constexpr std::string_view timeline_format = "boato-timeline-1";
 constexpr std::size_t change_text_max = 400;
 constexpr std::size_t timeline_lines_max = 2 * report::areas * ChangeJournal::area_entries_max;
 constexpr Duration timeline_retry_after = std::chrono::seconds{30};
@@ -38,13 +39,14 @@ struct ChangeJournal::Writer {
   void write() {
     const std::lock_guard lock{mutex};
     if (lines.empty()) return;
-    error = write_timeline_lines(path, std::exchange(lines, {}), std::exchange(replaces, false));
+    error = write_line_file(path, timeline_format, std::exchange(lines, {}),
+                            std::exchange(replaces, false) ? LineWrite::replace : LineWrite::append);
   }
 };
 
-ChangeJournal::ChangeJournal(uv_loop_t& loop, HostLog& log, std::string path) : loop_{loop}, log_{log} {
+ChangeJournal::ChangeJournal(HostLog& log, std::string path) : log_{log} {
   if (path.empty()) return;
-  TimelineFile file = read_timeline_file(path);
+  LineFile file = read_line_file(path, timeline_format);
   if (!file.problem.empty()) log_.write("timeline.unreadable", {.level = "warn", .reason = file.problem});
   if (file.is_newer) return;
   for (const std::string& item : file.items)
@@ -70,7 +72,7 @@ void ChangeJournal::keep(report::Change change) {
 void ChangeJournal::add(report::Change change) {
   shorten(change.subject);
   shorten(change.detail);
-  if (writer_ && ++unwritten_ < timeline_lines_max) lines_ += timeline_line(report::encode(change));
+  if (writer_ && ++unwritten_ < timeline_lines_max) lines_ += checked_line(report::encode(change));
   keep(std::move(change));
 }
 
@@ -82,7 +84,7 @@ void ChangeJournal::prepare_write() {
     lines_.clear();
     file_lines_ = unwritten_ = 0;
     for (const auto& area : entries_) {
-      for (const report::Change& change : area) lines_ += timeline_line(report::encode(change));
+      for (const report::Change& change : area) lines_ += checked_line(report::encode(change));
       unwritten_ += area.size();
     }
   }
@@ -90,7 +92,7 @@ void ChangeJournal::prepare_write() {
   file_lines_ += std::exchange(unwritten_, 0);
 }
 
-void ChangeJournal::tick(Time now) {
+void ChangeJournal::tick(Time now, Loop& loop) {
   if (!writer_ || writer_->running || now < write_at_) return;
   if (const int error = std::exchange(writer_->error, 0); error != 0) {
     log_.line(now, LinkId{}, "timeline.write_failed", {.level = "warn", .reason = std::strerror(error)});
@@ -103,9 +105,7 @@ void ChangeJournal::tick(Time now) {
   prepare_write();
   write_at_ = now + std::chrono::seconds{1};
   writer_->running = true;
-  // A libuv loop of the host points to its Loop.
-  static_cast<Loop*>(loop_.data)
-      ->run_job([writer = writer_] { writer->write(); }, [writer = writer_] { writer->running = false; });
+  loop.run_job([writer = writer_] { writer->write(); }, [writer = writer_] { writer->running = false; });
 }
 
 report::Changes ChangeJournal::answer(std::uint64_t now_us, const PeerId& self,

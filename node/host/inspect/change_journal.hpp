@@ -6,8 +6,6 @@
 #include "node/engine/delivery/log.hpp"
 #include "node/host/inspect/change_report.hpp"
 
-#include <uv.h>
-
 #include <array>
 #include <deque>
 #include <memory>
@@ -15,19 +13,21 @@
 
 namespace boato {
 
+class Loop;
+
 class ChangeJournal {
  public:
   static constexpr std::size_t area_entries_max = 1000;
 
   // Reads the file. With an empty path, the journal is in memory only.
-  ChangeJournal(uv_loop_t& loop, HostLog& log, std::string path);
+  ChangeJournal(HostLog& log, std::string path);
   ~ChangeJournal();  // writes what is left
   ChangeJournal(const ChangeJournal&) = delete;
   ChangeJournal& operator=(const ChangeJournal&) = delete;
 
   void add(report::Change change);
   // Starts a write on the loop's pool if one is due. The loop must run until it has ended.
-  void tick(Time now);
+  void tick(Time now, Loop& loop);
   [[nodiscard]] report::Changes answer(std::uint64_t now_us, const PeerId& self,
                                        const report::ChangeQuestion& question) const;
   // The oldest first.
@@ -41,7 +41,6 @@ class ChangeJournal {
   void keep(report::Change change);
   void prepare_write();
 
-  uv_loop_t& loop_;
   HostLog& log_;
   std::array<std::deque<report::Change>, report::areas> entries_;  // the oldest first
   std::shared_ptr<Writer> writer_;                                 // null without a file

@@ -88,7 +88,7 @@ void ChangeWatch::tick(Time now) {
   follow_replicas(now);
   follow_leaders(now);
   follow_store(now);
-  parts_.journal.tick(now);
+  parts_.journal.tick(now, parts_.network.loop());
 }
 
 // What a node learns when it joins has happened earlier, and the other nodes have recorded it.

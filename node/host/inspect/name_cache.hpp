@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-// The names of peers that this peer has met. The register lists only nodes, and a program or a leaf that is
-// gone cannot be asked. Loop thread only.
+// The names of peers that this peer has met. The register lists only nodes, and a program that is gone
+// cannot be asked. Loop thread only.
 #pragma once
 
 #include "overlay/fleet/node_register.hpp"
 
+#include <functional>
 #include <map>
 #include <string>
 #include <utility>
@@ -13,7 +14,10 @@ namespace boato {
 
 class NameCache {
  public:
-  explicit NameCache(const NodeRegister& nodes) : nodes_{nodes} {}
+  using DeviceNames = std::function<std::string(const PeerId&)>;
+
+  explicit NameCache(const NodeRegister& nodes, DeviceNames devices = {})
+      : nodes_{nodes}, devices_{std::move(devices)} {}
 
   void add(const PeerId& peer, const std::string& name) {
     if (name.empty() || nodes_.find(peer)) return;
@@ -26,7 +30,8 @@ class NameCache {
     if (const NodeEntry* node = nodes_.find(peer)) return node->name;
     const auto& names = recent_.contains(peer) ? recent_ : older_;
     const auto known = names.find(peer);
-    return known == names.end() ? std::string{} : known->second;
+    if (known != names.end()) return known->second;
+    return devices_ ? devices_(peer) : std::string{};
   }
 
   // The start of the id stands for an unknown name.
@@ -39,6 +44,7 @@ class NameCache {
   static constexpr std::size_t generation_max = 16'384;  // above the default of limits.leaves_max
 
   const NodeRegister& nodes_;
+  const DeviceNames devices_;
   std::map<PeerId, std::string> recent_, older_;
 };
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/inspect/network_monitor.hpp"
 
+#include "node/util/join_texts.hpp"
 #include "overlay/base/text.hpp"
 #include "overlay/core/access/foreign_authority.hpp"
 #include "overlay/core/links/identity_watch.hpp"
@@ -19,7 +20,7 @@ constexpr Duration alone_after = std::chrono::seconds{2};  // a seed that restar
 constexpr Duration remembered_peers_awaited = std::chrono::minutes{1};
 constexpr Duration problems_logged_every = std::chrono::milliseconds{500};
 constexpr unsigned refusals_reported = 3;
-constexpr Duration refusal_lasts = std::chrono::seconds{30};
+constexpr Duration refusal_lasts = std::chrono::minutes{1};  // longer than the pause between refused dials
 
 // " at A, B", or nothing.
 std::string at_addresses(const wire::AddressList& addresses) {
@@ -106,15 +107,17 @@ void NetworkMonitor::find_different_settings(Time now, std::vector<NetworkProble
   // Without a key, a peer that only dials still finds an open overlay.
   if (settings_.discovery_lacks_key && !network_.has_met_a_node())
     out.push_back({ProblemKind::settings, {}, std::string{discovery_needs_key}});
-  wire::AddressList refusing;
+  for (std::string& line : network_.web().problems())
+    out.push_back({ProblemKind::settings, {}, std::move(line)});
+  std::vector<std::string> refusing;
   for (const auto& [address, failure] : network_.dial_failures())
-    if (failure.refusals >= refusals_reported && now - failure.at < refusal_lasts && !refusing.full() &&
+    if (failure.refusals >= refusals_reported && now - failure.at < refusal_lasts && refusing.size() < 3 &&
         std::ranges::count(seeds_.addresses(), address) > 0)
-      refusing.push_back(address);
+      refusing.push_back(network_.urls().text_of(address));
   if (!refusing.empty())
     out.push_back({ProblemKind::settings,
                    {},
-                   "the seed" + at_addresses(refusing) +
+                   "the seed at " + join_texts(refusing, ", ") +
                        " refuses the handshake: check that the network name and the network key match"});
 }
 

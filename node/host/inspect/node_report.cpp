@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/host/inspect/node_report.hpp"
 
+#include "node/host/inspect/device_report.hpp"
 #include "overlay/wire/cursor.hpp"
 
 #include <msgpack.hpp>
@@ -99,5 +100,20 @@ std::string encode(const Change& change) { return encode_value(change); }
 bool decode(std::string_view bytes, Change& change) { return decode_value(bytes, change); }
 bool decode(std::string_view bytes, Question& question) { return decode_value(bytes, question); }
 bool decode(std::string_view bytes, Node& node) { return decode_value(bytes, node); }
+
+std::string encode(const DeviceFacts& facts) { return encode_value(facts); }
+bool decode(std::string_view bytes, DeviceFacts& facts) { return decode_value(bytes, facts); }
+std::string encode(const DeviceRecord& record) { return encode_value(record); }
+bool decode(std::string_view bytes, DeviceRecord& record) { return decode_value(bytes, record); }
+std::string encode(const std::vector<DeviceRecord>& records) { return encode_value(records); }
+bool decode(std::string_view bytes, std::vector<DeviceRecord>& records) {
+  return decode_value(bytes, records);
+}
+std::string encode(const std::vector<DeviceRange>& ranges) { return encode_value(ranges); }
+bool decode(std::string_view bytes, std::vector<DeviceRange>& ranges) { return decode_value(bytes, ranges); }
+std::string encode(const DeviceQuestion& question) { return encode_value(question); }
+bool decode(std::string_view bytes, DeviceQuestion& question) { return decode_value(bytes, question); }
+std::string encode(const DeviceAnswer& answer) { return encode_value(answer); }
+bool decode(std::string_view bytes, DeviceAnswer& answer) { return decode_value(bytes, answer); }
 
 }  // namespace boato::report

@@ -212,12 +212,16 @@ struct Node {
   Dials dials{};
   std::optional<Changes> changes{};
   std::vector<LeafReport> of_leaves{};
+  std::string key_prints{};  // as in a node record
+  std::string key_fault{};   // why its next start would fail, or would have other network keys
+  std::string tls_fault{};   // a file of its WebSocket links that is unusable, or a certificate near its end
   static constexpr auto fields =
       Fields<&Node::incarnation, &Node::wall_us, &Node::monotonic_us, &Node::guest, &Node::published,
              &Node::sent_bytes, &Node::store, &Node::topics, &Node::queues, &Node::gateways, &Node::incidents,
              &Node::cloned, &Node::history, &Node::members, &Node::refusal, &Node::founds_alone,
              &Node::is_leaf, &Node::leaves, &Node::outbox, &Node::log_groups, &Node::limits, &Node::trace,
-             &Node::links, &Node::topic_loads, &Node::dials, &Node::changes, &Node::of_leaves>{};
+             &Node::links, &Node::topic_loads, &Node::dials, &Node::changes, &Node::of_leaves,
+             &Node::key_prints, &Node::key_fault, &Node::tls_fault>{};
 };
 
 [[nodiscard]] std::string encode(const Question& question);

@@ -18,7 +18,7 @@ namespace boato {
 // This frees the port even if a child that has just been forked has not closed its copy yet.
 Acceptor::Listener::~Listener() { ::shutdown(socket.fd(), SHUT_RDWR); }
 
-Result<Address> Acceptor::listen(const Address& address, bool v6_only) {
+Result<Address> Acceptor::listen(const Address& address, bool v6_only, OnAccept on_accept) {
   const auto failed = [&](int fd) {
     std::string detail = to_text(address) + ": cannot listen: " + std::strerror(errno);
     if (errno == EADDRINUSE) detail += "; choose another port, or port 0 to pick a free port";
@@ -43,6 +43,7 @@ Result<Address> Acceptor::listen(const Address& address, bool v6_only) {
 
   auto listener = std::make_unique<Listener>();
   listener->acceptor = this;
+  listener->on_accept = std::move(on_accept);
   const bool opened = listener->socket.open(loop_, fd, listener.get(), [](void* owner, int, int) {
     auto* self = static_cast<Listener*>(owner);
     self->acceptor->on_ready(*self);
@@ -59,7 +60,7 @@ void Acceptor::on_ready(Listener& listener) {
     from.size = sizeof from.storage;
     const int fd = ::accept4(listener.socket.fd(), from.get(), &from.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) {
-      on_accept_(fd, from_socket(from.get()));
+      listener.on_accept(fd, from_socket(from.get()));
       continue;
     }
     if (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS) {

@@ -17,11 +17,11 @@ class Acceptor {
  public:
   // on_accept takes the descriptor over.
   using OnAccept = std::function<void(int fd, const Address& from)>;
-  Acceptor(uv_loop_t* loop, OnAccept on_accept) : loop_{loop}, on_accept_{std::move(on_accept)} {}
+  explicit Acceptor(uv_loop_t* loop) : loop_{loop} {}
 
   // Binds and listens; the address with its real port. Errors: unreachable (in use, not ours).
   // `v6_only`: another listener takes IPv4 on this port.
-  Result<Address> listen(const Address& address, bool v6_only);
+  Result<Address> listen(const Address& address, bool v6_only, OnAccept on_accept);
   void tick(Time now);  // a few times per second while is_resting()
   [[nodiscard]] bool is_resting() const { return resting_; }
   void close() { listeners_.clear(); }
@@ -32,12 +32,12 @@ class Acceptor {
   struct Listener {
     ~Listener();
     Acceptor* acceptor = nullptr;
+    OnAccept on_accept;
     PolledSocket socket;
   };
   void on_ready(Listener& listener);
 
   uv_loop_t* loop_;
-  OnAccept on_accept_;
   std::vector<std::unique_ptr<Listener>> listeners_;
   bool resting_ = false;
   Time rest_until_{};

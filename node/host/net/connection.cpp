@@ -2,6 +2,8 @@
 #include "node/host/net/connection.hpp"
 
 #include "node/host/base/private_descriptors.hpp"
+#include "node/host/net/url_routes.hpp"
+#include "overlay/base/text.hpp"
 
 #include <linux/sockios.h>
 #include <netinet/in.h>
@@ -67,16 +69,29 @@ void PolledSocket::close() {
   fd_ = -1;
 }
 
-Connection::Sent Connection::flush(std::span<std::byte> buffer) {
-  const auto write = [this](Bytes bytes, std::size_t& written) {
-    for (written = 0; written < bytes.size();) {
-      const auto n = ::send(socket.fd(), bytes.data() + written, bytes.size() - written, MSG_NOSIGNAL);
-      if (n < 0 && errno == EINTR) continue;
-      if (n < 0) return errno == EAGAIN || errno == EWOULDBLOCK ? Sent::waits : Sent::broken;
-      written += static_cast<std::size_t>(n);
-    }
-    return Sent::all;
-  };
+Connection::Sent Connection::write(Bytes bytes, std::size_t& written) const {
+  for (written = 0; written < bytes.size();) {
+    const auto n = ::send(socket.fd(), bytes.data() + written, bytes.size() - written, MSG_NOSIGNAL);
+    if (n < 0 && errno == EINTR) continue;
+    if (n < 0) return errno == EAGAIN || errno == EWOULDBLOCK ? Sent::waits : Sent::broken;
+    written += static_cast<std::size_t>(n);
+  }
+  return Sent::all;
+}
+
+Connection::Sent Connection::write_or_keep(Bytes bytes) {
+  std::size_t written = 0;
+  const Sent sent = write(bytes, written);
+  if (sent == Sent::waits) rest.assign(bytes.begin() + static_cast<std::ptrdiff_t>(written), bytes.end());
+  return sent;
+}
+
+Connection::Sent Connection::flush_channel() {
+  const std::string output = channel->take_output();
+  return write_or_keep(std::as_bytes(std::span{output}));
+}
+
+Connection::Sent Connection::flush(Time now, std::span<std::byte> buffer) {
   std::size_t written = 0;
   if (!rest.empty()) {
     const Sent sent = write(Bytes{rest}.subspan(rest_at), written);
@@ -85,22 +100,28 @@ Connection::Sent Connection::flush(std::span<std::byte> buffer) {
     rest.clear();
     rest_at = 0;
   }
+  if (channel && channel->has_output())
+    if (const Sent sent = flush_channel(); sent != Sent::all) return sent;
+  if (!link) return Sent::all;
   const bool is_thin = !link->meter().transfer().sent.empty();
   if (is_thin) buffer = buffer.first(thin_unsent_bytes_max);
   while (link->wants_to_send()) {
     if (is_thin && is_over_thin_limit(socket.fd())) return Sent::waits;
-    const std::size_t size = link->fill(buffer);
+    const std::size_t size = link->fill(buffer, now);
     if (size == 0) break;
-    const Sent sent = write(Bytes{buffer}.first(size), written);
-    if (sent == Sent::broken) return sent;
-    if (sent == Sent::waits) {
-      rest.assign(buffer.begin() + static_cast<std::ptrdiff_t>(written),
-                  buffer.begin() + static_cast<std::ptrdiff_t>(size));
-      return sent;
-    }
+    if (channel) channel->send(Bytes{buffer}.first(size));
+    const Sent sent = channel ? flush_channel() : write_or_keep(Bytes{buffer}.first(size));
+    if (sent != Sent::all) return sent;
   }
   return Sent::all;
 }
+
+bool Connection::idle() const {
+  return rest.empty() && (!link || (!link->wants_to_send() && link->queued_bytes() == 0)) &&
+         (!channel || !channel->has_output());
+}
+
+std::string Connection::remote_text() const { return route ? route->url.text : to_text(remote); }
 
 std::size_t Connection::backlog() const {
   if (!link) return 0;
@@ -109,7 +130,8 @@ std::size_t Connection::backlog() const {
 
 bool Connection::is_restless() const {
   return stage != Stage::up || paused || retire_at != never || !idle() || backlog_told != LinkBacklog{} ||
-         link->partial_bytes() > 0 || link->meter().needs_samples(link->counters().wire_bytes_out);
+         link->partial_bytes() > 0 || link->probe().is_running() ||
+         link->meter().needs_samples(link->counters().wire_bytes_out);
 }
 
 bool Connection::measure(Time now) {
@@ -123,6 +145,14 @@ bool Connection::measure(Time now) {
   if (meter.transfer().sent.empty() != was_idle)
     limit_unsent(socket.fd(), was_idle ? thin_unsent_bytes_max : unsent_bytes_max);
   return is_due;
+}
+
+void turn_away(int fd) {
+  // Unread bytes would turn the close into a reset, which a proxy may forward without the answer.
+  std::array<std::byte, preface_bytes + 2 + knock_bytes_max> knock;
+  ::recv(fd, knock.data(), knock.size(), 0);
+  ::send(fd, busy_answer.data(), busy_answer.size(), MSG_NOSIGNAL);
+  ::close(fd);
 }
 
 void tune(int fd) {

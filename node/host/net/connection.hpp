@@ -5,6 +5,7 @@
 #pragma once
 
 #include "node/host/config/admission.hpp"
+#include "node/host/net/channel.hpp"
 #include "overlay/base/strong.hpp"
 #include "overlay/effects/link_table.hpp"
 #include "overlay/link/link.hpp"
@@ -45,9 +46,12 @@ class PolledSocket {
   int watched_ = 0;
 };
 
+struct UrlRoute;
+
 struct Connection {
   enum class Stage : std::uint8_t {
     connecting,  // TCP is not there yet
+    opening,     // its channel is not open yet
     greeting,    // handshake
     up,          // the core knows the link
     ending,      // what is queued goes out, nothing comes in any more
@@ -58,8 +62,14 @@ struct Connection {
   Stage stage = Stage::connecting;
   PolledSocket socket;
   std::unique_ptr<Link> link;
-  Address remote, local;    // `local` is known from the greeting on
-  bool other_host = false;  // also known from the greeting on
+  std::unique_ptr<Channel> channel;  // null if the socket carries the link directly
+  UrlRoute* route = nullptr;         // if it dials a URL
+  Address hop;                       // the other end of the socket, which `remote` is not for a URL
+  bool is_forwarded = false;         // an HTTP proxy carries it
+  bool accepts_ticket = false;       // by its listener
+  bool has_ticket = false;           // The other end has presented one in place of the network key.
+  Address remote, local;             // `local` is known from the greeting on
+  bool other_host = false;           // also known from the greeting on
   PeerId peer{};
   std::string name;                  // as the peer's record says
   AdmissionGate::Ticket ticket = 0;  // a stranger that came to us
@@ -85,15 +95,23 @@ struct Connection {
 
   enum class Sent : std::uint8_t { all, waits, broken };
   // Seals and writes until nothing is left or the socket takes no more.
-  Sent flush(std::span<std::byte> buffer);
-  [[nodiscard]] bool idle() const { return rest.empty() && (!link || !link->wants_to_send()); }
+  Sent flush(Time now, std::span<std::byte> buffer);
+  [[nodiscard]] bool idle() const;
+  [[nodiscard]] std::string remote_text() const;  // the URL, or "ip:port"
   [[nodiscard]] std::size_t backlog() const;
   // False: it carries at most a trickle, which one tick a second measures well enough.
   [[nodiscard]] bool is_restless() const;
   // Feeds the meter. True: the core must get its result.
   [[nodiscard]] bool measure(Time now);
+
+ private:
+  Sent write(Bytes bytes, std::size_t& written) const;
+  Sent write_or_keep(Bytes bytes);
+  Sent flush_channel();
 };
 
+// Closes a connection that was just accepted, and tells the dialler that the cause is load.
+void turn_away(int fd);
 // Socket options that every connection has.
 void tune(int fd);
 

@@ -9,7 +9,10 @@
 #include "node/host/net/acceptor.hpp"
 #include "node/host/net/connection.hpp"
 #include "node/host/net/link_renewal.hpp"
+#include "node/host/net/path_tests.hpp"
 #include "node/host/net/peer_record.hpp"
+#include "node/host/net/url_routes.hpp"
+#include "node/host/net/web_layers.hpp"
 #include "overlay/core/links/address_checks.hpp"
 #include "overlay/peer_core.hpp"
 
@@ -22,6 +25,8 @@
 #include <vector>
 
 namespace boato {
+
+class Loop;
 
 struct NetworkCounts {
   std::array<std::uint64_t, flows> bytes_in{}, bytes_out{};
@@ -37,12 +42,13 @@ struct DialFailure {
   unsigned refusals = 0;  // dials in a row that connected, and then failed in the handshake
   bool own = false;       // this peer's own identity answered
   bool timed_out = false;
+  Time refused_since{};  // the first of these refusals
 };
 
 class Network {
  public:
   struct Parts {
-    uv_loop_t* loop;
+    Loop* loop;
     const Settings* settings;
     PeerCore* core;
     HostLog* log;
@@ -56,7 +62,12 @@ class Network {
   Network(const Network&) = delete;
   Network& operator=(const Network&) = delete;
 
-  Result<Address> listen(const Address& address, bool v6_only) { return acceptor_.listen(address, v6_only); }
+  // `endpoint` must outlive the network.
+  Result<Address> listen(const Endpoint& endpoint, bool v6_only);
+  [[nodiscard]] WebLayers& web() { return web_; }
+  [[nodiscard]] const WebLayers& web() const { return web_; }
+  [[nodiscard]] UrlRoutes& urls() { return urls_; }
+  [[nodiscard]] const UrlRoutes& urls() const { return urls_; }
   // Before the peer record is known nothing may be dialled or accepted (listening is fine).
   void sign_peer_record(const Self& self) { record_.sign(self); }
   // A connection to one of these addresses must authenticate as the given peer.
@@ -77,6 +88,12 @@ class Network {
 
   // Connects to the peer for a test. A success is an ordinary link, and the core is not told of a failure.
   void test_dial(Time now, const PeerId& peer, const wire::AddressList& addresses);
+  // Opens and closes a WebSocket at each URL seed. The routes have the results once is_testing_urls() is
+  // false.
+  void test_urls(Time now);
+  [[nodiscard]] bool is_testing_urls() const;
+  // Sends large frames over the links. path_tests() has the results.
+  void test_paths(Time now);
 
   // --- turns
   // Links that have ended since the last call are told to the core. True if there were any.
@@ -96,10 +113,12 @@ class Network {
   [[nodiscard]] bool empty() const { return connections_.empty(); }
 
   // --- looking
-  [[nodiscard]] uv_loop_t& loop() const { return *parts_.loop; }
+  [[nodiscard]] Loop& loop() const { return *parts_.loop; }
   [[nodiscard]] std::size_t links() const { return links_up_; }
   [[nodiscard]] std::string name_of(const PeerId& peer) const;
   [[nodiscard]] std::string name_at(LinkId id) const;  // empty without a connection
+  // Which network key the handshake has used. Empty without a connection, or if that key is gone.
+  [[nodiscard]] std::optional<bool> uses_previous_key(LinkId id) const;
   [[nodiscard]] const Link* link_to(const LinkInfo& direct) const;
   [[nodiscard]] bool is_dialling(const PeerId& peer) const;
   // The links to other than guests that have ended through a fault since the last call.
@@ -110,6 +129,7 @@ class Network {
   [[nodiscard]] std::size_t queued_bytes(Flow flow) const;
   [[nodiscard]] const std::map<Address, DialFailure>& dial_failures() const { return dial_failures_; }
   [[nodiscard]] const AdmissionGate& gate() const { return gate_; }
+  [[nodiscard]] const PathTests& path_tests() const { return path_tests_; }
 
  private:
   // Connects to the addresses in order, without waiting long for each. Only one of them greets at a time.
@@ -121,8 +141,9 @@ class Network {
     std::size_t vacant = 0;   // addresses that refused, or at which another peer answered
     std::uint64_t check = 0;  // if not 0, the dial only tests an address for this check
     bool renews = false;      // the core has not asked for it, and is not told of a failure
-    bool is_test = false;
+    bool is_test = false, tests_url = false;
     bool tried_both_keys = false;
+    unsigned wrong_peers_left = 0;  // how often an address is tried again after another peer has answered
     // Its failure says something about the address.
     [[nodiscard]] bool is_remembered() const { return check == 0 && wish.punch_port == 0 && !is_test; }
   };
@@ -135,14 +156,21 @@ class Network {
 
   Connection* find(LinkId id);
   Connection& add(int fd, const Address& remote);
-  void on_accept(int fd, const Address& from);
+  AdmissionGate::Ticket admit(Time now, const Address& from);  // 0: refused
+  void on_accept(int fd, const Address& from, const Endpoint& listener);
   void on_connected(Time now, Connection& c);
+  void greet(Time now, Connection& c);
   void on_readable(Time now, Connection& c);
+  void feed_link(Time now, Connection& c, Bytes bytes);
+  void feed_channel(Time now, Connection& c, Bytes bytes);
+  void on_client_known(Time now, Connection& c);
   void on_up(Time now, Connection& c, const PeerHello& hello);
   void try_next(Time now, std::uint64_t dial);
   bool connect(Time now, std::uint64_t dial, const Address& address);  // false: it failed at once
   void on_attempt_failed(Time now, const Connection& c, bool greeting, CloseReason why,
                          const std::string& cause);
+  void note_failure(Time now, const Dial& dial, const Address& address, std::string cause,
+                    bool refused = false);
   void note_vacant(Dial& dial, const Address& address) const;
   void finish_check(Time now, Connection& c);
   void answer_checks(Time now);
@@ -151,21 +179,24 @@ class Network {
   void end(Time now, Connection& c, CloseReason why);  // its last bytes go out first
   void gone(Time now, Connection& c, CloseReason why, const std::string& cause = {});
   void note_down(Time now, Connection& c, CloseReason why);
-  void settle_stranger(Time now, Connection& c, bool failed);
+  void settle_stranger(Time now, Connection& c);
+  void refuse_for_load(Time now, Connection& c, const std::string& cause);
   void count(Connection& c);
   void flush_one(Time now, Connection& c);
   void renew(Time now, Connection& c);
-  void charge_verifications(Time now, Connection& c, std::uint64_t signatures);
+  void charge(Time now, Connection& c, std::uint64_t used, std::uint64_t per_s, std::string_view cause);
   void shed_partial_bytes(Time now);
-  void remember(Time now, const Address& address, std::string cause, bool refused = false);
 
   Parts parts_;
   std::ofstream frame_log_;  // open if `access.frame_log` names a file
   LinkSetup& setup_;
   LinkRenewal renewal_{*parts_.settings, setup_};
   std::set<Address> previous_key_at_;  // these have refused the current network key
+  WebLayers web_{*parts_.settings};
+  UrlRoutes urls_{*parts_.settings};
   Acceptor acceptor_;
   AdmissionGate gate_;
+  PathTests path_tests_;
   std::vector<std::unique_ptr<Connection>> connections_;  // by id
   std::vector<Connection*> dirty_;
   bool has_met_a_node_ = false;

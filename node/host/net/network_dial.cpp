@@ -19,12 +19,20 @@ namespace boato {
 namespace {
 
 constexpr Duration next_address_after = std::chrono::milliseconds{250};  // RFC 8305
-// A listener blocks an address after 20 failed handshakes in a minute, so a wrong key must not be retried
-// every second for long.
+// A listener of release 0.4.0 blocks an address after 20 failed handshakes in a minute.
 constexpr unsigned quick_refusals_max = 12;
-constexpr Duration after_refusals = std::chrono::seconds{9};
+constexpr Duration after_refusals = std::chrono::seconds{9}, after_refusals_max = std::chrono::seconds{30};
 constexpr std::size_t remembered_keys_max = 4096;
 constexpr Duration renewal_within = std::chrono::seconds{3};
+constexpr unsigned balanced_dials_max = 12;
+
+// A proxy whose node is down closes connections as a node with another key does, so the pause grows slowly.
+bool is_paused(Time now, const DialWish& wish, const DialFailure& failure) {
+  if (failure.refusals < quick_refusals_max)
+    return wish.peer == PeerId{} && failure.own && now - failure.at < after_refusals;
+  return now - failure.at <
+         std::clamp((failure.at - failure.refused_since) / 8, after_refusals, after_refusals_max);
+}
 
 // Port 0 leaves the choice to connect().
 bool bind_port(int fd, const Address& remote, std::uint16_t port) {
@@ -42,6 +50,12 @@ bool bind_port(int fd, const Address& remote, std::uint16_t port) {
   return ::bind(fd, local.get(), local.size) == 0;
 }
 
+// The cause of a failed TCP connection.
+std::string at_first_hop(const UrlRoute* route, const std::string& cause) {
+  if (!route || !route->proxy) return cause;
+  return route->proxy->name() + ", from " + route->proxy->variable + ", cannot be reached (" + cause + ')';
+}
+
 }  // namespace
 
 void Network::dial(Time now, const DialWish& wish) {
@@ -49,12 +63,10 @@ void Network::dial(Time now, const DialWish& wish) {
   Dial& added = dials_.emplace(dial, Dial{wish, {}}).first->second;
   added.renews = wish.punch_port != 0;
   added.tried_both_keys = added.renews;
-  for (const Address& address : wish.addresses) {
+  for (const Address& address : urls_.attempts(added.renews ? PeerId{} : wish.peer, wish.addresses)) {
     const auto failure = dial_failures_.find(address);
-    const bool paused = wish.peer == PeerId{} && failure != dial_failures_.end() &&
-                        (failure->second.own || failure->second.refusals >= quick_refusals_max) &&
-                        now - failure->second.at < after_refusals;
-    if (!paused) added.untried.push_back(address);
+    if (failure == dial_failures_.end() || !is_paused(now, wish, failure->second))
+      added.untried.push_back(address);
   }
   try_next(now, dial);
 }
@@ -64,8 +76,25 @@ void Network::test_dial(Time now, const PeerId& peer, const wire::AddressList& a
   const wire::AddressList& tried = remote.empty() ? addresses : remote;
   Dial dial{{peer, {}}, {tried.begin(), tried.end()}};
   dial.renews = dial.is_test = true;
+  // A URL may lead to a load balancer, and so to any node.
+  for (const auto& [address, route] : urls_.all()) dial.untried.push_back(address);
+  dial.wrong_peers_left = balanced_dials_max;
   dials_.emplace(++last_dial_, std::move(dial));
   try_next(now, last_dial_);
+}
+
+void Network::test_urls(Time now) {
+  for (const auto& [address, route] : urls_.all()) {
+    urls_.find(address)->test_failure = "no answer";
+    Dial dial{{}, urls_.attempts({}, {&address, 1})};
+    dial.renews = dial.is_test = dial.tests_url = true;
+    dials_.emplace(++last_dial_, std::move(dial));
+    try_next(now, last_dial_);
+  }
+}
+
+bool Network::is_testing_urls() const {
+  return std::ranges::any_of(dials_, [](const auto& dial) { return dial.second.tests_url; });
 }
 
 bool Network::is_dialling(const PeerId& peer) const {
@@ -91,34 +120,42 @@ void Network::try_next(Time now, std::uint64_t dial) {
 
 bool Network::connect(Time now, std::uint64_t dial, const Address& address) {
   Dial& each = dials_.at(dial);
-  const auto zone = zones_.find(address);
-  if (zone == zones_.end() && is_link_local(address)) {
-    if (each.is_remembered())
-      remember(now, address, "a link-local address needs a zone, as in [fe80::1%eth0]");
+  UrlRoute* route = urls_.find(address);
+  if (route && route->hops.empty()) return false;
+  const Address hop = route ? route->next_hop() : address;
+  const auto zone = zones_.find(hop);
+  if (zone == zones_.end() && is_link_local(hop)) {
+    note_failure(now, each, address, "a link-local address needs a zone, as in [fe80::1%eth0]");
     return false;
   }
-  const SocketAddress target = zone == zones_.end() ? to_socket(address) : to_socket(address, zone->second);
+  const SocketAddress target = zone == zones_.end() ? to_socket(hop) : to_socket(hop, zone->second);
   const int fd = ::socket(target.storage.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd >= 0) tune(fd);
+  if (fd >= 0) path_tests_.before_connect(now, fd, address, route ? route->stalled_at : never);
   if (fd < 0 || !bind_port(fd, address, each.wish.punch_port) ||
       (::connect(fd, target.get(), target.size) != 0 && errno != EINPROGRESS)) {
     const int error = errno;
     if (fd >= 0) ::close(fd);
     if (error == ECONNREFUSED) note_vacant(each, address);
-    if (each.is_remembered()) remember(now, address, std::strerror(error));
+    note_failure(now, each, address, at_first_hop(route, std::strerror(error)));
     return false;
   }
   Connection& c = add(fd, address);
   if (c.stage == Connection::Stage::gone) return false;
   ++each.open;
   c.dial = dial;
+  c.route = route;
+  c.hop = hop;
+  c.is_forwarded = route && route->proxy;
   c.give_up = now + parts_.settings->connect_within;
   c.socket.watch(UV_WRITABLE);
   return true;
 }
 
-// In an overlay of several hosts, a loopback address may be that of another host.
+// In an overlay of several hosts, a loopback address may be that of another host. A URL may lead to a proxy,
+// whose absence says nothing about the peer.
 void Network::note_vacant(Dial& dial, const Address& address) const {
+  if (is_url_address(address)) return;
   if (!is_loopback(address) || !has_met_other_host_) ++dial.vacant;
 }
 
@@ -132,7 +169,7 @@ void Network::on_connected(Time now, Connection& c) {
   if (error != 0) {
     std::string cause = std::strerror(error);
     if (error == ECONNREFUSED) {
-      cause += ": no peer is listening at this address";
+      if (!c.is_forwarded) cause += ": no peer is listening at this address";
       note_vacant(each, c.remote);
     }
     return gone(now, c, CloseReason::cut, cause);
@@ -145,7 +182,22 @@ void Network::on_connected(Time now, Connection& c) {
     other->dial = 0;
     gone(now, *other, CloseReason::duplicate);
   }
-  each.next_at = c.give_up = never;
+  each.next_at = never;
+  if (!c.route) return greet(now, c);
+  c.channel = std::make_unique<Channel>(web_.for_dial(c.route->url, c.route->proxy));
+  c.stage = Connection::Stage::opening;
+  c.give_up = now + 2 * setup_.limits.handshake_within;  // a proxy resolves a name and connects in this time
+  mark(c);
+}
+
+// A dial has reached the other peer.
+void Network::greet(Time now, Connection& c) {
+  const Dial& each = dials_.at(c.dial);
+  if (each.tests_url) {
+    c.route->test_failure.clear();
+    dials_.erase(std::exchange(c.dial, 0));
+    return gone(now, c, CloseReason::idle);
+  }
   parts_.core->on_dial_connected(each.wish);
   std::optional<PeerId> expected;
   if (each.wish.peer != PeerId{}) {
@@ -165,7 +217,18 @@ void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, Cl
   Dial& each = at->second;
   --each.open;
   std::string text = cause.empty() ? std::string{to_string(why)} : cause;
-  const bool refused = greeting && (why == CloseReason::cut || why == CloseReason::handshake_failed);
+  if (!c.channel)
+    text = at_first_hop(c.route, text);
+  else if (!c.channel->is_open() && c.channel->end().value_or("").empty())
+    text += " during " + c.channel->opening_step();
+  // The certificates of a TLS handshake are the first bytes that fill a packet.
+  if (c.channel && !c.channel->is_open() && why == CloseReason::timeout) {
+    c.route->stalled_at = now;
+    text += ": the server is overloaded, or the path drops full-sized packets (a path MTU black hole)";
+  }
+  // A listener that has sent a valid answer has the same key.
+  const bool refused = greeting && !c.link->has_exchanged_keys() &&
+                       (why == CloseReason::cut || why == CloseReason::handshake_failed);
   const bool own_id = why == CloseReason::self || why == CloseReason::duplicate;
   // While the network key is rotated, the peer may have only the other key.
   if (refused && setup_.previous_key && !std::exchange(each.tried_both_keys, true)) {
@@ -174,10 +237,17 @@ void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, Cl
     each.untried.insert(each.untried.begin(), c.remote);
     return try_next(now, c.dial);
   }
+  // A load balancer may pass the next connection to the right peer.
+  if (why == CloseReason::wrong_peer && c.route && each.wrong_peers_left > 0) {
+    --each.wrong_peers_left;
+    each.untried.insert(each.untried.begin(), c.remote);
+    return try_next(now, c.dial);
+  }
   if (refused) text = "the peer refused the handshake: check that the network name and the network key match";
+  if (why == CloseReason::full) text = "the peer is busy with other handshakes; this peer will try again";
   if (why == CloseReason::wrong_peer) text = "a peer with a different id answered at this address";
   if (why == CloseReason::self) text = "this is the address of this peer";
-  if (why == CloseReason::self && !c.other_host) parts_.core->remove_seed(c.remote);
+  if (why == CloseReason::self && !c.other_host && !c.channel) parts_.core->remove_seed(c.remote);
   if (why == CloseReason::duplicate) {
     text = "another peer with this peer's identity answered at this address";
     wire::AddressList twin;
@@ -185,7 +255,7 @@ void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, Cl
     parts_.core->identities().on_twin(now, twin);
   }
   if (own_id || why == CloseReason::wrong_peer) note_vacant(each, c.remote);
-  if (each.is_remembered()) remember(now, c.remote, std::move(text), refused);
+  note_failure(now, each, c.remote, std::move(text), refused);
   if (const auto failure = dial_failures_.find(c.remote); failure != dial_failures_.end()) {
     failure->second.own |= own_id;
     failure->second.timed_out = why == CloseReason::timeout;
@@ -193,13 +263,18 @@ void Network::on_attempt_failed(Time now, const Connection& c, bool greeting, Cl
   try_next(now, c.dial);
 }
 
-void Network::remember(Time now, const Address& address, std::string cause, bool refused) {
+void Network::note_failure(Time now, const Dial& dial, const Address& address, std::string cause,
+                           bool refused) {
+  if (dial.tests_url) urls_.find(address)->test_failure = cause;
+  if (!dial.is_remembered()) return;
   constexpr std::size_t causes_max = 64;
   if (dial_failures_.size() >= causes_max && !dial_failures_.contains(address))
     dial_failures_.erase(
         std::ranges::min_element(dial_failures_, {}, [](const auto& f) { return f.second.at; }));
   DialFailure& failure = dial_failures_[address];
+  const Time refused_since = failure.refusals > 0 ? failure.refused_since : now;
   failure = {std::move(cause), now, refused ? failure.refusals + (setup_.previous_key ? 2 : 1) : 0};
+  failure.refused_since = refused_since;
 }
 
 // The expected peer has proven its identity. Completing the handshake would replace the existing link.
@@ -245,6 +320,7 @@ void Network::renew(Time now, Connection& c) {
   parts_.log->debug(now, "link.renew", {.peer = &c.peer});
   Dial dial{{c.peer, {}}, {}};
   dial.renews = true;
+  dial.wrong_peers_left = balanced_dials_max;
   if (c.link->role() == Link::Role::initiator)
     dial.untried.push_back(c.remote);
   else if (const LinkInfo* link = parts_.core->links().find(c.peer))
@@ -268,7 +344,10 @@ void Network::tick(Time now) {
   acceptor_.tick(now);
   has_restless_link_ = false;
   const bool visits_all = now >= visit_all_at_;
-  if (visits_all) visit_all_at_ = now + std::chrono::seconds{1};
+  if (visits_all) {
+    visit_all_at_ = now + std::chrono::seconds{1};
+    web_.refresh();
+  }
   for (std::size_t i = 0; i < connections_.size(); ++i) {  // grows when a dial goes on to its next address
     Connection& c = *connections_[i];
     if (c.stage == Connection::Stage::gone || (c.is_calm && !visits_all)) continue;
@@ -288,11 +367,14 @@ void Network::tick(Time now) {
         renew(now, c);
         visit_all_at_ = now;
       }
+      if (c.channel && c.channel->keep_alive(now)) mark(c);
       if (c.is_calm) continue;
       c.link->trim();
       if (c.measure(now))
         parts_.core->on_transfer(now, c.id, c.link->meter().transfer(), c.link->last_received());
-      c.is_calm = !c.paused && c.idle() && c.link->partial_bytes() == 0 &&
+      if (!path_tests_.on_tick(now, c)) gone(now, c, CloseReason::timeout);
+      if (c.link->wants_to_send()) mark(c);
+      c.is_calm = !c.paused && c.idle() && !c.link->probe().is_running() && c.link->partial_bytes() == 0 &&
                   c.link->meter().transfer() == LinkTransfer{} &&
                   c.link->meter().acknowledged() == c.link->counters().wire_bytes_out;
       if (c.backlog_told != LinkBacklog{}) mark(c);  // tells the core when a lagging link has caught up

@@ -56,6 +56,7 @@ Result<EventTree> Peer::trace(std::string_view topic, const EventId& event, Dura
     const auto cause = [&]() -> std::string {
       const AccessTable& access = impl_->host->core().access();
       if (access.denied(id)) return "the peer is denied";
+      if (access.is_partial() && !access.holds(id)) return "";
       const bool may_read = access.allows(impl_->host->now(), id, Right::subscribe, tree.topic);
       return may_read || traced->is_shared ? "" : "the peer has no valid grant to subscribe to " + tree.topic;
     };

@@ -7,6 +7,7 @@
 // deny, allow  a peer's id or name, in an overlay without an authority; the answer has only its rules
 // find         the same, but nothing changes
 // rule_b64     a rule that the authority has signed
+// rules_b64    one or more such rules, one behind the other; the answer lists no rules
 #pragma once
 
 #include "node/server/hub/hub.hpp"

@@ -5,6 +5,7 @@
 
 #include "node/format/item_json.hpp"
 #include "node/format/topology_json.hpp"
+#include "node/host/api/devices.hpp"
 #include "node/server/base/request_fields.hpp"
 
 #include <algorithm>
@@ -36,6 +37,39 @@ Json node_record_json(const NodeInfo& node) {
               {"key_prints", node.key_prints}};
 }
 
+// The device that the name stands for, if it stands for no node. A former node may run as a leaf.
+Result<std::optional<PeerId>> device_in_place_of_node(const Peer& peer, const std::string& name) {
+  auto devices = devices_fitting(peer, name, false);
+  if (!devices && devices.error().code != Errc::unreachable && nodes_fitting(peer, name, false).empty())
+    return devices.error();
+  if (!devices || (devices->in_use.empty() && devices->former.empty())) return std::optional<PeerId>{};
+  const auto nodes = list_nodes(peer);
+  if (!nodes) return nodes.error();
+  Identities fitting = nodes_fitting(peer, name, false);
+  for (const NodeInfo& node : *nodes)
+    if (node.state != NodeInfo::State::left && (node.name == name || devices->in_use.contains(node.id)))
+      fitting.try_emplace(node.id, to_string(node.state));
+  const bool fits_node = !fitting.empty();
+  const std::size_t node_count = fitting.size();
+  fitting.merge(devices->in_use);
+  if (fitting.empty()) fitting = std::move(devices->former);
+  if (fitting.size() > std::max<std::size_t>(node_count, 1)) return ambiguous_name(name, fitting);
+  return fits_node || fitting.empty() ? std::optional<PeerId>{} : fitting.begin()->first;
+}
+
+Result<std::vector<Json>> forget_as_device(Peer& peer, const PeerId& id) {
+  const auto device = forget_device(peer, to_text(id));
+  if (!device) return device.error();
+  NodeInfo node;
+  node.id = id;
+  node.name = device->name;
+  node.version = device->version;
+  node.state = NodeInfo::State::left;
+  std::vector<Json> items(1, node_record_json(node));
+  items.front()["device"] = true;
+  return items;
+}
+
 Result<std::vector<Json>> check_request_answers(const Peer& peer, const Json& request) {
   const Duration within =
       request.contains("within_us")
@@ -59,6 +93,13 @@ Result<std::vector<Json>> check_request_answers(const Peer& peer, const Json& re
 }  // namespace
 
 Result<std::vector<Json>> answer_nodes_request(Hub& hub, const Json& request) {
+  if (const char* field = request.contains("check") ? "check" : "forget"; request.contains(field)) {
+    const auto device = device_in_place_of_node(hub.peer(), text_in(request, field));
+    if (!device) return device.error();
+    // A device has no replicas and connects no nodes, so it may always stop.
+    if (*device)
+      return request.contains("check") ? std::vector<Json>{} : forget_as_device(hub.peer(), **device);
+  }
   if (request.contains("check")) return check_request_answers(hub.peer(), request);
   std::vector<Json> items;
   if (request.contains("forget")) {

@@ -8,6 +8,7 @@
 #include "node/format/queue_json.hpp"
 #include "node/format/topology_json.hpp"
 #include "node/server/admin/device_requests.hpp"
+#include "node/server/admin/path_json.hpp"
 
 #include <unistd.h>
 
@@ -67,15 +68,21 @@ Json network_json(Hub& hub) {
     addresses.push_back(Json{{"address", reach.address},
                              {"reached_by", ids_json(reach.reached_by)},
                              {"failed_for", ids_json(reach.failed_for)}});
+  Json urls = Json::array();
+  for (const UrlCheck& check : check_urls(peer))
+    urls.push_back(Json{{"url", check.url}, {"proxy", check.proxy}, {"failure", check.failure}});
   std::vector<PeerId> direct, relayed;
   for (const Topology::Link& link : peer.topology().links)
     (link.relayed ? relayed : direct).push_back(link.peer);
   return Json{{"t", "net"},
               {"listen", peer.addresses()},
               {"advertised", std::move(addresses)},
+              {"urls", std::move(urls)},
               {"direct", ids_json(direct)},
               {"relayed", ids_json(relayed)},
-              {"problems", problems_json(network_state(peer).problems)}};
+              {"problems", problems_json(network_state(peer).problems)},
+              // It comes last, because the test may end a link.
+              {"large_frames", paths_json(test_paths(peer))}};
 }
 
 Json status_json(Hub& hub) {

@@ -4,7 +4,7 @@
 #include "node/format/topology_json.hpp"
 #include "node/host/topology/mapping.hpp"
 #include "node/server/base/request_fields.hpp"
-#include "node/util/start_text.hpp"
+#include "node/util/named_event.hpp"
 
 #include <algorithm>
 
@@ -15,6 +15,17 @@ Duration survey_time_in(const Json& request) {
   constexpr std::uint64_t survey_us_max = 60'000'000;
   if (!request.contains("within_us")) return MapOptions{}.within;
   return Duration{static_cast<Duration::rep>(std::min(number_in(request, "within_us"), survey_us_max))};
+}
+
+// The publisher may be given by its name.
+Result<EventId> event_named(Hub& hub, const std::string& text) {
+  const auto named = split_event_id(text);
+  if (!named) return Error{Errc::bad_config, "'event' must be an event id (PEER:INCARNATION:SEQ)"};
+  const auto publisher = hub.names().resolve(named->first);
+  if (!publisher) return publisher.error();
+  EventId event = named->second;
+  event.publisher = *publisher;
+  return event;
 }
 
 template <class T>
@@ -67,8 +78,8 @@ Result<std::vector<Json>> answer_topology_request(Hub& hub, const Json& request)
   if (verb == "topology")
     return topic.empty() ? one_item(map_overlay(hub.peer(), {within}))
                          : one_item(event_tree_of(hub, topic, text_in(request, "publisher"), within));
-  const auto event = parse_event_id(text_in(request, "event"));
-  if (!event) return Error{Errc::bad_config, "'event' must be an event id (PEER:INCARNATION:SEQ)"};
+  const auto event = event_named(hub, text_in(request, "event"));
+  if (!event) return event.error();
   const auto tree = hub.peer().trace(topic, *event, within);
   if (!tree) return tree.error();
   return trace_items(*tree);

@@ -77,6 +77,23 @@ std::vector<PeerId> PeerNames::fitting(const std::string& text, Clock::time_poin
   return ids;
 }
 
+// Each event with a target resolves a name, and a leaf would ask its parent each time. A recent answer will
+// do.
+Result<DeviceIdentities> PeerNames::devices_named(const std::string& text, bool for_access) {
+  std::unique_lock lock{mutex_};
+  if (Clock::now() - devices_asked_ > std::chrono::seconds{1}) {
+    devices_.clear();
+    devices_asked_ = Clock::now();
+  }
+  if (const auto known = devices_.find(text); known != devices_.end() && !for_access) return known->second;
+  lock.unlock();
+  auto found = devices_fitting(peer_, text, for_access);
+  if (!found && found.error().code == Errc::unreachable) return DeviceIdentities{};
+  lock.lock();
+  if (found && !for_access) devices_[text] = *found;
+  return found;
+}
+
 // A peer that answers goes before an earlier one of its name only if that has lost its key.
 Result<PeerId> PeerNames::resolve(const std::string& text, bool for_access) {
   if (PeerId id; from_text(text, id)) return id;
@@ -92,6 +109,11 @@ Result<PeerId> PeerNames::resolve(const std::string& text, bool for_access) {
     ids = fitting(text, surveyed());
   }
   Identities found = nodes_fitting(peer_, text, for_access);
+  auto devices = devices_named(text, for_access);
+  // A node that is still fetching the list can send to a running peer. A rule must not hit a namesake.
+  if (!devices && (for_access || ids.empty())) return devices.error();
+  if (!devices) devices = DeviceIdentities{};
+  found.merge(devices->in_use);
   for (const PeerId& id : ids) found.try_emplace(id, "up");
   // An embedded peer is in no register, but its grant outlives it.
   if (const std::vector<PeerId> earlier = fitting(text, {}); for_access && earlier.size() > ids.size()) {
@@ -104,6 +126,7 @@ Result<PeerId> PeerNames::resolve(const std::string& text, bool for_access) {
       if (rule.kind == AccessRule::Kind::deny) granted.erase(rule.peer);
     found.merge(granted);
   }
+  if (found.empty()) found = std::move(devices->former);
   if (found.empty()) {
     if (const auto nodes = list_nodes(peer_, Duration{0}))
       for (const NodeInfo& node : *nodes)

@@ -6,6 +6,7 @@
 #include "node/host/api/system_topics.hpp"
 #include "node/server/admin/access_requests.hpp"
 #include "node/server/admin/admin_requests.hpp"
+#include "node/server/admin/device_list_requests.hpp"
 #include "node/server/admin/device_requests.hpp"
 #include "node/server/admin/health_requests.hpp"
 #include "node/server/admin/listing_requests.hpp"
@@ -104,6 +105,10 @@ void Session::on_request(Id id, const Json& request) {
   if (verb == "access" || verb == "health" || verb == "overlay") {
     const auto item =
         verb == "access" ? administer_access(hub_, request) : answer_health_request(hub_, request);
+    return item ? answer(id, *item, true) : refuse(id, item.error());
+  }
+  if (verb == "devices") {
+    const auto item = answer_devices_request(hub_.peer(), request);
     return item ? answer(id, *item, true) : refuse(id, item.error());
   }
   if (verb == "nodes" || verb == "outbox" || verb == "read" || verb == "bounds" ||

@@ -19,11 +19,6 @@ bool covers_event(const Rights& rights, std::string_view carrier, const wire::Ev
   return rights.covers(Right::subscribe, name.empty() ? carrier : name);
 }
 
-std::optional<std::uint64_t> grant_version(const PeerContext& peer, const PeerId& subject) {
-  const auto rule = peer.access.rules().find({subject, true});
-  return rule == peer.access.rules().end() ? std::nullopt : std::optional{rule->second.version};
-}
-
 // An older release would take a placeholder for a forgery, and a replica needs the real events.
 EventRef placeholder_for(Time now, PeerContext& peer, const LinkInfo& reader, TopicTag tag, Bytes bytes) {
   const TopicRecord* carrier = peer.directory.find(tag);
@@ -34,7 +29,7 @@ EventRef placeholder_for(Time now, PeerContext& peer, const LinkInfo& reader, To
   const auto is_covered = [&](const wire::EventView& event) {
     return covers_event(*rights, carrier->name, event);
   };
-  return wire::make_placeholder(wire::view_of(bytes), grant_version(peer, reader.peer).value_or(0),
+  return wire::make_placeholder(wire::view_of(bytes), peer.access.version_of(reader.peer).value_or(0),
                                 is_covered, peer.slabs);
 }
 
@@ -78,21 +73,6 @@ bool may_filter(const PeerContext& peer, const PeerId& reader, std::string_view 
          });
 }
 
-bool has_partial_readers(const PeerContext& peer, std::string_view carrier) {
-  std::vector<std::string_view> names{carrier};
-  peer.domains.each_in(carrier, [&](const TopicRecord& topic) { names.emplace_back(topic.name); });
-  return std::ranges::any_of(peer.access.rules(), [&](const auto& entry) {
-    const Rights& rights = entry.second.rights;
-    const auto is_covered = [&](std::string_view name) { return rights.covers(Right::subscribe, name); };
-    const auto reaches_carrier = [&](const std::string& pattern) {
-      return pattern_reaches(pattern, carrier);
-    };
-    return !std::ranges::all_of(names, is_covered) &&
-           (std::ranges::any_of(names, is_covered) ||
-            std::ranges::any_of(rights.of(Right::subscribe), reaches_carrier));
-  });
-}
-
 // An order channel has only sequence numbers, which publishers need too.
 void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics) {
   if (!peer.access.has_authority()) return;
@@ -118,7 +98,7 @@ void withhold_unreadable(Time now, PeerContext& peer, const TopicTable& topics) 
 bool accepts_placeholder(Time now, const PeerContext& peer, const PeerId& sender, const TopicState& topic,
                          const wire::BatchView& placeholder) {
   return !topic.replica() && !topic.is_channel() &&
-         wire::placeholder_version(placeholder) == grant_version(peer, peer.self.id) &&
+         wire::placeholder_version(placeholder) == peer.access.version_of(peer.self.id) &&
          (sender == placeholder.publisher || peer.access.allows(now, sender, Right::subscribe, topic.name));
 }
 

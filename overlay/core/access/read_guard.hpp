@@ -18,8 +18,6 @@ namespace boato {
 // reader anything about the content of events that it may not read.
 [[nodiscard]] bool may_filter(const PeerContext& peer, const PeerId& reader, std::string_view carrier,
                               std::string_view predicate);
-// Whether some grant covers only some names of the carrier.
-[[nodiscard]] bool has_partial_readers(const PeerContext& peer, std::string_view carrier);
 
 // Takes the batches that their receivers may not read out of the pending frames. In a domain or prefix topic
 // the names share streams, so a placeholder takes the place of such a batch.

@@ -89,12 +89,14 @@ class TopicState {
   [[nodiscard]] const RosterMachine& roster() const { return *application_topic().roster_; }
   [[nodiscard]] const Roster& members() const { return members_; }
 
-  [[nodiscard]] bool replica() const { return replication && replication->holder; }
+  [[nodiscard]] bool replica() const { return !builds_only_leaves && replication && replication->holder; }
   // This replica has lost its copy, or cannot reach the replicas that prove what it must hold.
   [[nodiscard]] bool lacks_evidence() const;
   // Null unless this peer is a voter of the topic.
-  [[nodiscard]] OrderVoter* voter() { return ordering ? ordering->voter() : nullptr; }
-  [[nodiscard]] const OrderVoter* voter() const { return ordering ? ordering->voter() : nullptr; }
+  [[nodiscard]] OrderVoter* voter() { return !builds_only_leaves && ordering ? ordering->voter() : nullptr; }
+  [[nodiscard]] const OrderVoter* voter() const {
+    return !builds_only_leaves && ordering ? ordering->voter() : nullptr;
+  }
   // This replica's floor. It is empty if the voters have begun a later generation since.
   [[nodiscard]] LogFloor own_floor() const;
   // The highest log generation that this peer has heard of. The topic must have voters.

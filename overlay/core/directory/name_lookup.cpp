@@ -62,7 +62,7 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
     if (linked != nodes.end())
       ask(peer_.links.find((*linked)->id));
     else if (!awaits_own_admission(peer_))
-      peer_.dial_node(*nodes[peer_.rng.below(nodes.size())]);
+      peer_.dial_node(*nodes[peer_.rng.index(nodes.size())]);
   }
   lookup.is_blind = peer_.reach.is_out_of_touch(now);
   peer_.fx.send(lookup.unanswered, Flow::control, wire::NameQuery{lookup.token, name});

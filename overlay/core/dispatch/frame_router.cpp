@@ -83,9 +83,19 @@ bool FrameRouter::on_frame(Time now, LinkId id, const Frame& frame) {
     link->last_work = now;
   }
   const LinkInfo from = *link;  // a handler may change the link table
+  if (access_.gate().hold(now, from, frame, kind) || !access_.guard().admits(now, from, frame)) return true;
   opener_.before_frame(now, kind, in);
   Incoming incoming{now, from, frame, in, fields};
   if (!reads_.hold(now, from, frame, kind, in)) dispatch(kind, incoming);
+  return true;
+}
+
+bool FrameRouter::route_gated(Time now) {
+  const auto held = access_.gate().take_ready(now);
+  if (!held) return false;
+  const Frame frame{held->bytes, held->body, false};
+  if (const LinkInfo& from = *peer_.links.find(held->link); access_.guard().admits(now, from, frame))
+    dispatch_late(now, from, frame);
   return true;
 }
 
@@ -525,9 +535,14 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::address_check: return to<wire::AddressCheck>(checks_, f);
     case Kind::address_verdict: return to<wire::AddressVerdict>(checks_, f);
 
-    case Kind::access_digest: return to<wire::AccessDigest>(access_, f);
-    case Kind::access_fetch: return to<wire::AccessFetch>(access_, f);
+    case Kind::access_digest:
+      return f.fields < wire::width<wire::AccessDigests> ? to<wire::AccessDigest>(access_.sync(), f)
+                                                         : to<wire::AccessDigests>(access_.sync(), f);
+    case Kind::access_fetch: return to<wire::AccessFetch>(access_.sync(), f);
     case Kind::access_rules: return to<wire::AccessRules>(access_, f);
+    case Kind::access_query: return to<wire::AccessQuery>(access_, f);
+    case Kind::access_verdict: return to<wire::AccessVerdict>(access_, f);
+    case Kind::access_scope: return to<wire::AccessScope>(access_.sync(), f);
 
     case Kind::node_digest: return to<wire::NodeDigest>(fleet_, f);
     case Kind::node_pull: return to<wire::NodePull>(fleet_, f);
@@ -559,6 +574,12 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::leaf_roster: return to<wire::LeafRoster>(uplink_, f);
     case Kind::leaf_former_members: return to<wire::LeafFormerMembers>(uplink_, f);
     case Kind::leaf_absence: return to<wire::LeafAbsence>(uplink_, f);
+    case Kind::leaf_report:
+    case Kind::device_digest:
+    case Kind::device_fetch:
+    case Kind::device_entries:
+    case Kind::device_ask:
+    case Kind::device_reply: break;  // valid only inside DIRECT
     case Kind::leaf_frontiers: return to_multicast<wire::LeafFrontiers>(f);
 
     case Kind::witness_query: return to<wire::WitnessQuery>(absences_, f);
@@ -567,6 +588,9 @@ void FrameRouter::dispatch(wire::Kind kind, Incoming& f) {
     case Kind::direct: return to<wire::Direct>(direct_, f);
     case Kind::view_ask: return to<wire::ViewAsk>(views_, f);
     case Kind::view_tell: return to<wire::ViewTell>(views_, f);
+
+    case Kind::network_key_request: return to<wire::NetworkKeyRequest>(key_exchange_, f);
+    case Kind::network_key_offer: return to<wire::NetworkKeyOffer>(key_exchange_, f);
 
     case Kind::circuit_open:
     case Kind::circuit_data:

@@ -5,6 +5,7 @@
 #include "overlay/access/publisher_rates.hpp"
 #include "overlay/core/access/access_checks.hpp"
 #include "overlay/core/access/access_gossip.hpp"
+#include "overlay/core/access/key_exchange.hpp"
 #include "overlay/core/consensus/reconfigurator.hpp"
 #include "overlay/core/directory/lease_keeper.hpp"
 #include "overlay/core/directory/name_lookup.hpp"
@@ -74,6 +75,8 @@ class FrameRouter {
   // Routes the messages that this peer has sent to itself, such as those of a replica that reads its own
   // store.
   void route_loopback(Time now);
+  // Handles one frame that has waited at a leaf for access rules. False: none is ready.
+  bool route_gated(Time now);
   // The store has read a part of the list of ended streams, for which requests may wait.
   void on_list_read(Time now, TopicState& topic, const ReadWish& wish, const ReadAnswer& answer);
   // The store has synced a write, for which requests may wait.
@@ -85,6 +88,7 @@ class FrameRouter {
   void end_iteration() { repairs_.end_turn(); }
   [[nodiscard]] CacheTrimmer& cache_trimmer() { return cache_trimmer_; }
   [[nodiscard]] CauseKeeper& causes() { return causes_; }
+  [[nodiscard]] KeyExchange& key_exchange() { return key_exchange_; }
 
  private:
   // A frame whose kind has been read. `in` stands before the fields.
@@ -168,6 +172,7 @@ class FrameRouter {
   StreamRefusals refusals_{peer_, topics_};
   CacheTrimmer cache_trimmer_{peer_, topics_};
   CauseKeeper causes_{peer_, topics_};
+  KeyExchange key_exchange_{peer_, access_};
 };
 
 }  // namespace boato

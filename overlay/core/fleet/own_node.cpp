@@ -87,6 +87,10 @@ void OwnNode::on_self_changed(Time now) {
   sweep(now);
 }
 
+void OwnNode::on_keys_changed(Time now) {
+  if (started_) sign(now, Durable::no);
+}
+
 void OwnNode::set_store_usable(Time now, bool is_usable) {
   if (std::exchange(is_store_usable_, is_usable) != is_usable && started_) sign(now, Durable::no);
 }

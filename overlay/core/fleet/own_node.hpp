@@ -22,8 +22,10 @@ class OwnNode {
   [[nodiscard]] wire::NodePhase phase() const { return phase_; }
   // A majority has stored the record.
   void admit(Time now);
-  // Self's addresses, attributes or keys have changed.
+  // Self's addresses or attributes have changed.
   void on_self_changed(Time now);
+  // The check of a rotation reads the key prints, so they do not wait as other changes do.
+  void on_keys_changed(Time now);
   // Refutes a remark on this node, and outranks the record of another run. True: the data folder has just
   // turned out to be an old copy.
   [[nodiscard]] bool review(Time now);

@@ -245,7 +245,7 @@ void RegisterGossip::sweep(Time now) {
   const bool may_rest = informed_ && !(peer_.membership.awaits_seed() && has_only_joining_nodes(peer_.nodes));
   if (may_rest && now < compare_at_) return;
   const Directory::Active active = peer_.active_links();
-  const LinkInfo* link = active.empty() ? nullptr : peer_.links.find(active[rng_.below(active.size())]);
+  const LinkInfo* link = active.empty() ? nullptr : peer_.links.find(active[rng_.index(active.size())]);
   // The awaited seed may be linked without being a neighbour.
   if (!may_rest && informed_)
     for (const LinkInfo& other : peer_.links.all())

@@ -31,6 +31,8 @@ void RecordFeed::on(Time now, const LinkInfo& from, const wire::LeafWatch& messa
   auto& watched = has_wildcard(message.pattern) ? leaf.patterns : leaf.names;
   if (message.verb == wire::WatchVerb::remove) {
     watched.erase(std::string{message.pattern});
+  } else if (from.is_keyless && watched.size() >= 4 * peer_.config.access.ticket_topics_max) {
+    peer_.fx.close(from.id, CloseReason::ticket_limit);  // Opening a topic also looks up its partitions.
   } else if (watched.size() >= peer_.config.directory.records_max) {
     peer_.fx.close(from.id, CloseReason::full);
   } else if (watched.emplace(message.pattern).second) {
@@ -76,7 +78,13 @@ void RecordFeed::send_contacts(Time now, LinkId leaf, const TopicRecord& record)
 }
 
 void RecordFeed::finish_step(Time now) {
-  if (leaves_.empty()) return;
+  // It also counts while there is no leaf. The first one may come when this peer has lost its neighbours.
+  const bool is_informed =
+      is_informed_ || peer_.bootstrapped() || now - peer_.started >= peer_.bootstrap_timeout();
+  if (leaves_.empty()) {
+    is_informed_ = is_informed;
+    return;
+  }
   std::map<TopicTag, bool> changed;  // true: in more than its contacts
   for (const DirectoryChange& change : peer_.directory.changes()) {
     changed[change.topic] |= change.kind != DirectoryChange::Kind::contacts;
@@ -89,7 +97,7 @@ void RecordFeed::finish_step(Time now) {
       if (record && (is_declaration || leaf.needs_contacts(*record)) && leaf.watches(*record))
         push(now, link, leaf, *record);
   }
-  is_informed_ = is_informed_ || peer_.bootstrapped() || now - peer_.started >= peer_.bootstrap_timeout();
+  is_informed_ = is_informed;
   if (!is_informed_) return;
   for (auto& [pattern, questions] : unanswered_)
     for (const NameLookup::Question& question : has_wildcard(pattern)

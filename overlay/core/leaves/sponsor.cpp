@@ -4,7 +4,6 @@
 #include "overlay/core/base/named_members.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/order/numbered_run.hpp"
-#include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_frames.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
@@ -14,10 +13,10 @@ namespace boato {
 namespace {
 
 constexpr Duration sponsor_stays_least = std::chrono::seconds{5},
-                   orphan_check_every = std::chrono::seconds{10};
+                   sponsor_awaits_return_least = std::chrono::seconds{30};
 
 Duration stay_of(const TopicState& topic) {
-  return std::max(wire::retention_in_caches(topic.contract()), 3 * orphan_check_every);
+  return std::max(wire::retention_in_caches(topic.contract()), sponsor_awaits_return_least);
 }
 
 std::vector<StreamTag> streams_numbered_in(const wire::BatchView& announcements) {
@@ -196,13 +195,13 @@ void Sponsor::finish_step(Time now) {
   }
 }
 
-void Sponsor::on_link_down(Time now, LinkId link, const PeerId& leaf) {
-  records_.on_link_down(link);
+void Sponsor::on_link_down(Time now, const LinkInfo& link, CloseReason why) {
+  records_.on_link_down(link.id);
   for (const TopicTag tag : sponsored_) {
     const TopicState* topic = topics_.find(tag);
-    if (!topic || !topic->leaves || !topic->leaves->all.contains(leaf)) continue;
-    detach(topics_.edit(*topic), leaf, now + stay_of(*topic));
-    orphans_at_ = now;
+    if (!topic || !topic->leaves || !topic->leaves->all.contains(link.peer)) continue;
+    detach(topics_.edit(*topic), link.peer, now + stay_of(*topic));
+    missing_.on_link_down(now, *topic, link, why);
   }
 }
 
@@ -228,35 +227,13 @@ bool Sponsor::review(Time now, TopicState& topic) {
   return false;
 }
 
-// A leaf's entry names its parent. If that parent is gone too, every member answers for the leaf.
-void Sponsor::accuse_orphans(Time now, const TopicState& topic) {
-  const Roster& roster = topic.members();
-  std::vector<PeerId> orphans;
-  for (const RingMember& member : roster.all()) {
-    const PeerId& id = member.record->id;
-    if (!roster.is_leaf(*member.record) || (topic.leaves && topic.leaves->all.contains(id))) continue;
-    const wire::RelayHints parents = dial_member(*member.record).relays;
-    if (!parents.empty() && parents[0].id != peer_.self.id && roster.find(parents[0].id)) continue;
-    // A leaf that has closed the topic without a parent answers with its farewell.
-    if (const LinkInfo* link = peer_.links.find(id); link && link->incarnation == member.record->incarnation)
-      peer_.fx.send(link->id, Flow::control, wire::Mesh{topic.tag, wire::MeshVerb::ask});
-    else
-      orphans.push_back(id);
-  }
-  for (const PeerId& orphan : orphans) topics_.edit(topic).roster().on_unreachable(now, orphan, peer_.fx);
-  if (!orphans.empty()) rosters_.apply_roster_changes(now, topics_.edit(topic));
-}
-
 void Sponsor::sweep(Time now) {
   if (peer_.leaving) return;
   std::erase_if(sponsored_, [&](TopicTag tag) {
     TopicState* topic = topics_.edit(tag);
     return !topic || !topic->leaves || !review(now, *topic);
   });
-  if (now < orphans_at_) return;
-  orphans_at_ = now + orphan_check_every;
-  for (const auto& topic : topics_.all())
-    if (!topic->is_channel() && topic->members().census().leaves > 0) accuse_orphans(now, *topic);
+  missing_.sweep(now);
 }
 
 }  // namespace boato

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// A parent joins the topics of its leaves, keeps their rosters current, and answers for their liveness.
+// A parent joins the topics of its leaves and keeps their rosters current.
 #pragma once
 
+#include "overlay/core/leaves/missing_leaves.hpp"
 #include "overlay/core/leaves/record_feed.hpp"
 #include "overlay/core/topics/topic_manager.hpp"
 
@@ -12,8 +13,13 @@ namespace boato {
 class Sponsor {
  public:
   Sponsor(PeerContext& peer, TopicTable& topics, RosterDriver& rosters, TopicManager& manager,
-          RecordFeed& records)
-      : peer_{peer}, topics_{topics}, rosters_{rosters}, manager_{manager}, records_{records} {}
+          RecordFeed& records, MissingLeaves& missing)
+      : peer_{peer},
+        topics_{topics},
+        rosters_{rosters},
+        manager_{manager},
+        records_{records},
+        missing_{missing} {}
 
   void on(const LinkInfo& from, const wire::LeafHello& message);
   void on(Time now, const LinkInfo& from, const wire::LeafJoin& message, const EventRef& body);
@@ -21,7 +27,7 @@ class Sponsor {
   // does, and can repair the guest's events for as long as the retention lasts.
   void hold_for_guest(Time now, TopicState& topic);
   // Call it when a link to a leaf has ended.
-  void on_link_down(Time now, LinkId link, const PeerId& leaf);
+  void on_link_down(Time now, const LinkInfo& link, CloseReason why);
   void finish_step(Time now);
   void sweep(Time now);
 
@@ -36,15 +42,14 @@ class Sponsor {
   void on_member_changed(Time now, TopicState& topic, const PeerId& id);
   // False: this peer is no parent in the topic any more.
   bool review(Time now, TopicState& topic);
-  void accuse_orphans(Time now, const TopicState& topic);
 
   PeerContext& peer_;
   TopicTable& topics_;
   RosterDriver& rosters_;
   TopicManager& manager_;
   RecordFeed& records_;
+  MissingLeaves& missing_;
   std::set<TopicTag> sponsored_;
-  Time orphans_at_{};
 };
 
 }  // namespace boato

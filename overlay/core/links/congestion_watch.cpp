@@ -2,6 +2,7 @@
 #include "overlay/core/links/congestion_watch.hpp"
 
 #include "overlay/core/links/relay_driver.hpp"
+#include "overlay/effects/thin_path.hpp"
 
 namespace boato {
 namespace {
@@ -22,10 +23,11 @@ void CongestionWatch::on_transfer(Time now, LinkId id, const LinkTransfer& trans
   link->last_heard = std::max(link->last_heard, heard_at);
   // The sender's pings wait behind its data, so the receiver answers without them.
   if (transfer.is_receiving) peer_.membership.show_life(id, peer_.fx);
-  if (!link->other_host || !(transfer.is_delayed || (transfer.is_receiving && link->peer_congested))) return;
+  if (!may_be_thin(*link) || !(transfer.is_delayed || (transfer.is_receiving && link->peer_congested)))
+    return;
   if (peer_.self.role != NodeRole::storage) all_until_ = now + congestion_lasts;
   for (const LinkInfo& other : peer_.links.all())
-    if (other.shares_way_with(*link) || (other.other_host && !other.transfer.sent.empty()))
+    if (other.shares_way_with(*link) || !other.transfer.sent.empty())
       until_[other.id] = now + congestion_lasts;
   review(now);
 }

@@ -2,6 +2,7 @@
 #include "overlay/core/links/introductions.hpp"
 
 #include "overlay/base/address_kinds.hpp"
+#include "overlay/base/url_address.hpp"
 #include "overlay/core/base/peer_context.hpp"
 
 namespace boato {
@@ -10,7 +11,7 @@ void Introductions::introduce(const LinkInfo& link) {
   if (!both_introduce(peer_.self, link.flags) || peer_.self.is_leaf()) return;
   wire::Introduction message;
   message.addresses = link.other_host ? without_loopback(peer_.self.addresses) : peer_.self.addresses;
-  if (link.remote != Address{}) message.observed.push_back(link.remote);
+  if (link.remote != Address{} && !is_url_address(link.remote)) message.observed.push_back(link.remote);
   message.payload_max = peer_.config.payload_max;
   message.seedless = !peer_.membership.has_seeds();
   peer_.fx.send(link.id, Flow::control, message);

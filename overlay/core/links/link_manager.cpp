@@ -90,17 +90,17 @@ std::optional<LinkInfo> LinkManager::on_link_up(Time now, const LinkUp& up) {
   return link;
 }
 
-void LinkManager::refuse(Time now, const LinkUp& up) {
-  peer_.fx.close(up.link, CloseReason::denied);
+void LinkManager::refuse(Time now, const LinkUp& up, CloseReason why) {
+  peer_.fx.close(up.link, why);
   peer_.fx.drop(DropReason::not_allowed, {}, up.peer);
   if (peer_.links.find(up.peer)) return;
   const LinkInfo link = peer_.links.add(up, now);
   peer_.dialer.on_link_up(now, link);
   relays_.on_link_up(now, link);
   peer_.links.remove(link.id);
-  relays_.on_link_down(now, link, CloseReason::denied);
+  relays_.on_link_down(now, link, why);
   if (up.dialed) on_dial_failed(now, {up.peer, up.addresses});
-  peer_.dialer.on_link_down(now, link, CloseReason::denied);
+  peer_.dialer.on_link_down(now, link, why);
 }
 
 void LinkManager::report_link_up(Time now, TopicState& topic, const LinkInfo& link) {

@@ -25,7 +25,7 @@ class LinkManager {
   // Empty: the link was closed because it is a duplicate or leads to this peer itself.
   std::optional<LinkInfo> on_link_up(Time now, const LinkUp& up);
   // Closes a new link to a denied peer. The machines see only a failed dial.
-  void refuse(Time now, const LinkUp& up);
+  void refuse(Time now, const LinkUp& up, CloseReason why);
   // False: the link is unknown, because it has already lost to another link to the same peer.
   bool on_link_down(Time now, LinkId id, CloseReason why);
   void on_dial_failed(Time now, const DialWish& failed);

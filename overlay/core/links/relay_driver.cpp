@@ -17,7 +17,12 @@ constexpr std::size_t relayed_control_bytes_per_topic = 1024;
 RelayDriver::RelayDriver(PeerContext& peer)
     : peer_{peer},
       rng_{Rng{peer.rng}.fork("relay").next() ^ ring_place(peer.self.id)},
-      context_{peer.config.relay, peer.self, peer.links, peer.slabs, peer.fx} {}
+      context_{peer.config.relay, peer.self, peer.links, peer.slabs, peer.fx} {
+  if (peer.access.has_authority())
+    context_.holds_ticket = [&table = peer.access](const PeerId& id) {
+      return table.tickets().find(id) != nullptr;
+    };
+}
 
 bool RelayDriver::hold(Time now, LinkId connection, Flow flow, const Frame& frame) {
   if (!mover_.moving() || !mover_.hold(connection, flow, frame.bytes, frame.whole ? EventRef{} : frame.body))
@@ -146,7 +151,7 @@ void RelayDriver::look_for_home_relay(Time now) {
   }
   const auto known = peer_.membership.passive();
   if (known.empty() || (++home_tries_ > eager_tries && home_tries_ % lazy_every != 0)) return;
-  const KnownPeer& peer = known[rng_.below(known.size())];
+  const KnownPeer& peer = known[rng_.index(known.size())];
   if ((peer.flags & wire::flag_relay) != 0 && !peer_.links.find(peer.id))
     dialer_.try_directly(now, peer.id, peer.addresses);
 }

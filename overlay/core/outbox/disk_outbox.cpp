@@ -84,6 +84,7 @@ bool DiskOutbox::holds_back(const TopicState& topic) const {
   if (at != entries_.end() && at->second.is_standing && !publisher_.has_room(topic.tag, false)) return true;
   if (moved_to(topic.tag)) return true;
   if (topic.roster().has_sponsor() && !topic.multicast.caster().entry()) return true;
+  if (topic.ordering && !topic.channel().multicast.started()) return true;
   // The members on this side of a partition go on getting events, as far as memory allows.
   return !reaches_replica_quorum(topic) &&
          (peer_.links.size() == 0 || !topic.replication->settling.has_room());
@@ -379,7 +380,7 @@ bool DiskOutbox::awaits_number(Time now, const TopicState& topic, Entry& entry) 
   for (const PeerId& replica : topic.replication->set.voters())
     if (const LinkInfo* link = peer_.links.find(replica)) links.push_back(link->id);
   if (!links.empty())
-    peer_.fx.send(links[peer_.rng.below(links.size())], Flow::control,
+    peer_.fx.send(links[peer_.rng.index(links.size())], Flow::control,
                   wire::Decided{topic.tag, true, SingleHaveEntry{tag, {}, {}}.bytes()});
   return true;
 }

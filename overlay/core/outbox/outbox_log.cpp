@@ -302,7 +302,8 @@ void OutboxLog::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer
 
 EventRef OutboxLog::sign_expired(const Backlog& stream, SeqRange events, SlabPool& slabs) const {
   const wire::EventView event = wire::dropped_event();
-  const std::size_t count = std::min<std::uint64_t>(events.count(), wire::batch_events_max);
+  const std::size_t count =
+      static_cast<std::size_t>(std::min<std::uint64_t>(events.count(), wire::batch_events_max));
   wire::BatchBuilder batch{
       slabs.take(wire::batch_header_bytes + count * wire::BatchBuilder::event_bytes(event))};
   while (batch.count() < count) BOATO_CHECK(batch.add(event));

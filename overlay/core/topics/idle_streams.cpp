@@ -50,7 +50,7 @@ void IdleStreams::resume(Time now, TopicTag tag) {
   manager_.start_own_stream_after(now, *topic, Seq{resumption.after});
   topic->own_stream.note_resumed(resumption);
   if (topic->role.joined()) {
-    topic->roster().update_entry(now, rosters_.own_entry(*topic), peer_.fx);
+    rosters_.renew_own_entry(now, *topic);
     rosters_.apply_roster_changes(now, *topic);
   }
 }

@@ -33,8 +33,9 @@ bool allows_previews(const PeerContext& peer, const TopicState& topic) {
 
 // An event then crosses the link twice. That pays only where a signature is a notable part of the delay.
 bool takes_previews(const LinkInfo& link) {
-  const bool is_near =
-      !link.other_host || (link.rtt > Duration{0} && link.rtt < std::chrono::milliseconds{1});
+  // A local address may lead into a tunnel. Its bound leaves room for the scheduling delays of a busy host.
+  const bool is_near = link.other_host ? link.rtt > Duration{0} && link.rtt < std::chrono::milliseconds{1}
+                                       : link.remote == Address{} || link.rtt < std::chrono::milliseconds{10};
   return (link.flags & wire::flag_previews) != 0 && is_near && link.relays == 0 && !link.other_site &&
          !link.congested && !link.lagging && link.backlog == 0 && link.transfer.sent.empty();
 }
@@ -181,6 +182,8 @@ bool PublishPath::has_room(TopicTag tag, bool for_little) const {
   const TopicState* topic = topics_.find(tag);
   // A batch that is signed before the roster is known cannot be divided among its members.
   if (!topic || (topic->role.publishes_much() && !topic->roster().ready())) return false;
+  // The start positions of the order channel could skip the announcement that a receipt waits for.
+  if (topic->ordering && !topic->channel().multicast.started()) return false;
   return !topic->multicast.delays_sending() && topic->multicast.caster().has_room(for_little) &&
          (!topic->replication || (topic->replication->settling.has_room() &&
                                   topic->replication->set.size() >= topic->contract().min_replicas));

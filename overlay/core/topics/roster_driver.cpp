@@ -132,7 +132,7 @@ void RosterDriver::join(Time now, TopicState& topic) {
 void RosterDriver::list_if_source(Time now, TopicState& topic) {
   if (!topic.role.joined() || !topic.roster().is_by_pattern() || !(topic.uses.publishes() || topic.leaves))
     return;
-  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
+  renew_own_entry(now, topic);
   on_own_entry_changed(now, topic);
   peer_.directory.offer_contact(now, topic.tag, topic.roster().own_statement(), peer_.self.flags,
                                 peer_.active_links(), peer_.fx);
@@ -233,6 +233,12 @@ std::string RosterDriver::obstacle_to_routing(const TopicState& topic) const {
   return topic.multicast.obstacle_to_routing();
 }
 
+// The roster reports no change of this peer's own entry, and leaves are not part of its broadcasts.
+void RosterDriver::renew_own_entry(Time now, TopicState& topic) {
+  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
+  if (topic.leaves && topic.leaves->changed.insert(peer_.self.id).second) peer_.sponsor_due.insert(topic.tag);
+}
+
 void RosterDriver::announce_interest(Time now, TopicState& topic) {
   topic.interest.announce();
   announce_role(now, topic);
@@ -240,7 +246,7 @@ void RosterDriver::announce_interest(Time now, TopicState& topic) {
 
 void RosterDriver::announce_role(Time now, TopicState& topic) {
   if (!topic.role.joined() || !topic.wants_events() || topic.roster().announces(own_entry(topic))) return;
-  topic.roster().update_entry(now, own_entry(topic), peer_.fx);
+  renew_own_entry(now, topic);
   apply_roster_changes(now, topic);
   on_own_entry_changed(now, topic);
 }
@@ -257,7 +263,7 @@ void RosterDriver::announce_pending_attributes(Time now) {
   for (const auto& open : topics_.all()) {
     if (!open->role.joined() || open->is_channel()) continue;
     TopicState& topic = topics_.edit(*open);
-    topic.roster().update_entry(now, own_entry(topic), peer_.fx);
+    renew_own_entry(now, topic);
     apply_roster_changes(now, topic);
     on_own_entry_changed(now, topic);
   }
@@ -370,7 +376,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
   if (topic.uses.matched()) follow_pattern_members(now, topic, changes);
   // A member of an earlier release needs an entry for this very topic.
   if (topic.roster().is_by_pattern() && topic.members().census().before_patterns > 0) {
-    topic.roster().update_entry(now, own_entry(topic), fx);
+    renew_own_entry(now, topic);
     on_own_entry_changed(now, topic);
   }
   topic.roster().welcome_waiting(fx);
@@ -397,10 +403,19 @@ bool RosterDriver::apply_grant(Time now, TopicState& topic, const PeerId& id) co
 }
 
 void RosterDriver::follow_grants(Time now) {
-  if (!peer_.access.has_authority() ||
-      std::exchange(grants_digest_, peer_.access.digest()) == peer_.access.digest())
-    return;
-  sweep_grants(now);
+  const AccessTable& table = peer_.access;
+  if (!table.has_authority() || grants_revision_ == table.revision()) return;
+  const auto changed = table.changed_since(std::exchange(grants_revision_, table.revision()));
+  if (!changed || std::ranges::count(*changed, peer_.self.id) > 0) return sweep_grants(now);
+  for (const auto& open : topics_.all()) {
+    if (open->is_channel() || !open->role.joined()) continue;
+    for (const PeerId& id : *changed)
+      if (const MemberRecord* member = open->members().find(id);
+          member && member->interest != Interest::nothing &&
+          open->members().gets_events(*member) != may_be_receiver(now, peer_, *member, open->name))
+        if (TopicState& topic = topics_.edit(*open); apply_grant(now, topic, id))
+          on_member_updated(now, topic, id);
+  }
 }
 
 // Besides the rules, the time and the topics of a domain decide who may receive.

@@ -48,6 +48,8 @@ class RosterDriver {
                                   std::string_view added);
   // Why this peer gets every event of the topic, whatever its filter is. Empty: it does not.
   [[nodiscard]] std::string obstacle_to_routing(const TopicState& topic) const;
+  // Signs a new entry, and sends it to the members and to this peer's leaves.
+  void renew_own_entry(Time now, TopicState& topic);
   void announce_interest(Time now, TopicState& topic);
   // Signs a new entry if the present one is outdated.
   void announce_role(Time now, TopicState& topic);
@@ -82,7 +84,7 @@ class RosterDriver {
   Time attributes_announced_{};
   // The highest version of a goodbye. A topic that is reopened in the same instant must exceed it.
   std::uint64_t left_version_ = 0;
-  std::uint64_t grants_digest_ = 0;
+  std::uint64_t grants_revision_ = 0;
 };
 
 }  // namespace boato

@@ -245,7 +245,7 @@ void TopicManager::update_delivery(TopicState& topic) {
 
 // A member changes from publishing only to receiving, or back.
 void TopicManager::update_role(Time now, TopicState& topic) {
-  topic.roster().update_entry(now, rosters_.own_entry(topic), peer_.fx);
+  rosters_.renew_own_entry(now, topic);
   topic.multicast.on_own_entry_changed(now);
   rosters_.apply_roster_changes(now, topic);
   topic.progress.repeat_ready();  // `ready` means more for a subscriber than for a publisher

@@ -20,7 +20,7 @@ struct MulticastConfig {
 
   // A child that has not said TAKEN in clamp(2 RTT + 40 ms, min, max) is taken over. The minimum leaves room
   // for taken_flow and a busy machine's scheduling; a wrong takeover costs one duplicate of the part's
-  // copies.
+  // copies. On a slower link, the maximum is 1.5 RTT.
   Duration taken_min = std::chrono::milliseconds{200};
   Duration taken_max = std::chrono::seconds{1};
   Duration taken_in_person = std::chrono::milliseconds{500};  // or 4 RTT: then another member has its turn

@@ -54,7 +54,7 @@ void Retransmitter::send_to_leaf(Time now, SeqRange events, const EventRef& byte
   for (const Audience& audience : router_.leaf_audiences(wire::view_of(bytes.bytes()))) {
     if (audience.events.last < events.first || audience.events.first > events.last) continue;
     is_wanted = true;
-    const std::uint64_t place = audience.places[rng_.below(audience.places.size())];
+    const std::uint64_t place = audience.places[rng_.index(audience.places.size())];
     const auto leaf =
         std::ranges::lower_bound(context_.roster.receiving_leaves(), place, {}, &RingMember::place);
     const LinkInfo* link = context_.links.find(leaf->record->id);
@@ -120,7 +120,7 @@ void Retransmitter::retransmit_overdue(Time now, StreamIndex own, Effects& fx) {
     } else if (by_content) {
       send_to_matching_member(now, entry.events, cached->bytes, fx);
     } else {
-      const std::uint64_t place = linked[rng_.below(linked.size())].place;
+      const std::uint64_t place = linked[rng_.index(linked.size())].place;
       Duty duty = context_.has_sponsor() ? make_duty(context_, cached->bytes)
                                          : make_duty_for(context_, cached->bytes, place);
       duty.flags = log_.cast_flags(cached->first);
@@ -150,7 +150,7 @@ void Retransmitter::send_to_matching_member(Time now, SeqRange events, const Eve
     }
     if (places.empty()) return log_.complete_unwanted(events, fx);
   }
-  const Audience one{batch.divisible() ? events : audience->events, {places[rng_.below(places.size())]}};
+  const Audience one{batch.divisible() ? events : audience->events, {places[rng_.index(places.size())]}};
   router_.resend(now, batch, bytes, std::span{&one, 1}, fx);
 }
 

@@ -84,9 +84,9 @@ std::optional<LinkId> FrontierSync::pick_partner(std::uint64_t round, Effects& f
   const auto linked = receivers_.all();
   std::optional<LinkId> partner;
   if ((round % 2 == 0 || linked.empty()) && !mesh_.links().empty())
-    partner = mesh_.links()[rng_.below(mesh_.links().size())];
+    partner = mesh_.links()[rng_.index(mesh_.links().size())];
   else if (!linked.empty())
-    partner = linked[rng_.below(linked.size())].link;
+    partner = linked[rng_.index(linked.size())].link;
   if (round % 4 == 1) {
     const MemberRecord* member = context_.roster.random(rng_, context_.self.id);
     if (member && !context_.links.find(member->id) && member->dialable &&

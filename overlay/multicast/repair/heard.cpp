@@ -49,7 +49,7 @@ LinkId Puller::whom_for_heard(const WarmLinks& warm, bool widen) {
     if (candidates_.empty()) consider_warm(warm);
   }
   const std::vector<LinkId>& among = candidates_.empty() ? speakers_ : candidates_;
-  return among[rng_.below(among.size())];
+  return among[rng_.index(among.size())];
 }
 
 void Puller::ask_heard(Time now, const WarmLinks& warm, Effects& fx) {
@@ -95,6 +95,11 @@ void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::ve
       continue;
     }
     const Seq plausible = std::min(heard.upto, std::max(known, Seq{context_.config.pull_numbers_max}));
+    // The stream has been retired with these events since it was heard of.
+    if (const Tombstone* retired = streams.retired().find(tag); retired && retired->frontier >= plausible) {
+      streams.take_heard(tag);
+      continue;
+    }
     const auto verdict =
         heard.is_retired ? LossJudge::Verdict{known} : judge_.judge_holes(now, tag, plausible);
     if (verdict.upto == Seq{}) continue;

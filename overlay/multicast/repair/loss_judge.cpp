@@ -24,6 +24,12 @@ constexpr std::size_t inquiries_max = 8192;      // Each takes 200 B, and 90 B f
 // In a larger topic, only linked members are asked. All members would otherwise dial each other.
 constexpr std::size_t dialled_members_max = 256;
 
+Seq accounted_upto(const StreamSet& streams, StreamTag stream) {
+  if (const auto index = streams.find(stream)) return streams[*index].frontier();
+  const Tombstone* retired = streams.retired().find(stream);
+  return retired ? retired->frontier : Seq{};
+}
+
 }  // namespace
 
 LossJudge::Inquiry* LossJudge::open(Time now, const Subject& subject, Seq upto) {
@@ -427,10 +433,10 @@ void LossJudge::on_deadline(Time now, Effects& fx) {
   for (auto at = inquiries_.begin(); at != inquiries_.end();) {
     Inquiry& inquiry = at->second;
     inquiry.unasked += passed;
-    const auto index =
-        inquiry.subject.kind == Kind::holes ? context_.streams.find(inquiry.subject.stream) : std::nullopt;
+    // An inquiry about filled holes must end. It would count them as lost once their stream is forgotten.
     if (inquiry.unasked > inquiry_lifetime ||
-        (index && context_.streams[*index].frontier() >= inquiry.upto)) {
+        (inquiry.subject.kind == Kind::holes &&
+         accounted_upto(context_.streams, inquiry.subject.stream) >= inquiry.upto)) {
       at = inquiries_.erase(at);
       continue;
     }

@@ -225,7 +225,7 @@ void Mesh::flush(Time now, Round round, Effects& fx) {
     });
   // A polite round speaks to some neighbours, from another one on each time; all of them do the same.
   const std::size_t told_most = round == Round::polite ? context_.config.have_tell : neighbours_.size();
-  const std::size_t from = neighbours_.empty() ? 0 : rng_.below(neighbours_.size());
+  const std::size_t from = neighbours_.empty() ? 0 : rng_.index(neighbours_.size());
   std::size_t told = 0;
   for (std::size_t i = 0; i < neighbours_.size(); ++i) {
     Neighbour& n = neighbours_[(from + i) % neighbours_.size()];
@@ -294,7 +294,7 @@ const MemberRecord* Mesh::random_linked() {
   const auto links = context_.links.all();
   const MemberRecord* relayed = nullptr;
   for (int attempt = 0; attempt < (relayed ? 16 : 4) && !links.empty(); ++attempt) {
-    const LinkInfo& link = links[rng_.below(links.size())];
+    const LinkInfo& link = links[rng_.index(links.size())];
     const MemberRecord* member = context_.roster.find(link.peer);
     if (!member || context_.roster.is_leaf(*member) || link.crowded || find(link.id)) continue;
     if (link.relays == 0) return member;

@@ -2,6 +2,7 @@
 #include "overlay/multicast/repair/puller.hpp"
 
 #include "overlay/base/mutant.hpp"
+#include "overlay/effects/thin_path.hpp"
 #include "overlay/multicast/base/common.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
@@ -20,7 +21,8 @@ constexpr std::uint32_t eager_pulls_max = 60;
 
 // A congested peer's events and answers may wait for their turn before their first byte leaves.
 Duration congestion_wait(const LinkInfo* link) {
-  return std::chrono::seconds{link && link->other_host && (link->congested || link->peer_congested) ? 3 : 0};
+  return std::chrono::seconds{link && may_be_thin(*link) && (link->congested || link->peer_congested) ? 3
+                                                                                                      : 0};
 }
 
 Duration wait_for_transfer(const MulticastConfig& config) {
@@ -214,7 +216,7 @@ void Puller::ask(Time now, Hole& hole, const Mesh& mesh, const WarmLinks& warm, 
     hole.due = now + rng_.jitter(context_.config.pull_again + std::chrono::seconds{1});
     return;
   }
-  hole.asked = candidates_[rng_.below(candidates_.size())];
+  hole.asked = candidates_[rng_.index(candidates_.size())];
   const LinkInfo* link = context_.links.find(hole.asked);
 
   std::array<SeqRange, RangeSet::ranges_max> ranges;

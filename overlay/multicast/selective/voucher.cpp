@@ -549,7 +549,7 @@ void Voucher::on(Time now, const wire::Vouched& m, std::vector<Moved>& moved, co
 void Voucher::tell_news(Time now, Mesh& mesh, Effects& fx) {
   news_at_ = never;
   const auto links = mesh.links();
-  const std::size_t from = links.empty() ? 0 : rng_.below(links.size());
+  const std::size_t from = links.empty() ? 0 : rng_.index(links.size());
   for (std::size_t i = 0; i < links.size(); ++i) {
     const LinkId link = links[(from + i) % links.size()];
     if (const LinkInfo* info = context_.links.find(link); info && !context_.takes_sparse(info->flags))

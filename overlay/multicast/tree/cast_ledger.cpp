@@ -129,11 +129,13 @@ void CastLedger::ask_for_taken(Time now, TopicTag topic, Effects& fx) {
 void CastLedger::sent(Time now, const LinkInfo& link, Duty duty) {
   Line* line = find(link.id);
   BOATO_CHECK(line != nullptr);
+  // No answer can come within less than a round trip. Every batch would then pass from link to link.
+  const Duration longest = std::max(config_.taken_max, link.rtt * 3 / 2);
   const Duration wait =
       duty.in_person ? std::max(4 * link.rtt, config_.taken_in_person)
       : link.rtt == Duration{0}  // not measured yet
           ? config_.taken_max
-          : std::clamp(2 * link.rtt + std::chrono::milliseconds{40}, config_.taken_min, config_.taken_max);
+          : std::clamp(2 * link.rtt + std::chrono::milliseconds{40}, config_.taken_min, longest);
   const bool is_patient = allows_patience(*line, link, duty);
   if (!is_patient) end_patience(now, *line);
   line->bytes_sent += duty.batch.size();

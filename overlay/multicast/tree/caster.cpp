@@ -160,7 +160,7 @@ Caster::Choice Caster::choose(const Part& part, const Duty& duty, std::uint64_t 
   // No warm one: dial a member, trying a few from a random one on for one that is not suspected.
   const MemberRecord* fallback = nullptr;
   const MemberRecord* hidden = nullptr;  // accepts no connections
-  const std::size_t first = part.members.empty() ? 0 : rng_.below(part.members.size());
+  const std::size_t first = part.members.empty() ? 0 : rng_.index(part.members.size());
   for (std::size_t i = 0; i < std::min(parts_max, part.members.size()); ++i) {
     const RingMember& m = part.members[(first + i) % part.members.size()];
     if (!fits(m.place) || !m.record->dialable || context_.links.find(m.record->id)) continue;

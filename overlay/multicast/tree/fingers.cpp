@@ -101,7 +101,7 @@ void Fingers::on_deadline(Time now, const WarmLinks& warm, Effects& fx) {
 
 bool Fingers::dial_one_of(const Part& part, Effects& fx) {
   for (int attempt = 0; attempt < 3; ++attempt) {
-    const RingMember& m = part.members[rng_.below(part.members.size())];
+    const RingMember& m = part.members[rng_.index(part.members.size())];
     if (m.place == context_.own_place() || !m.record->dialable) continue;
     if (context_.roster.suspected(m.record->id) || context_.links.find(m.record->id)) continue;
     fx.dial(dial_member(*m.record));

@@ -12,7 +12,8 @@ from ._errors import Error, MissedEvents, Timeout
 from ._messages import Bounds, Event, Gap, Member, Message, Page, Status
 from ._operations import Request
 from ._peer import Admin, Group, KeyValue, Lease, Peer, Publication, Queue, Responder, Subscription, Topic, connect
+from ._tickets import issue_ticket
 
 __all__ = ["Admin", "Bounds", "Error", "Event", "Gap", "Group", "KeyValue", "Lease", "Member", "Message",
            "MissedEvents", "Page", "Peer", "Publication", "Queue", "Request", "Responder", "Status", "Subscription",
-           "Timeout", "Topic", "connect"]
+           "Timeout", "Topic", "connect", "issue_ticket"]

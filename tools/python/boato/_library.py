@@ -94,6 +94,8 @@ def _signatures() -> dict[str, tuple[Any, ...]]:
         "respond": (c_int, handle, text, text, made),
         "reply": (c_int, handle, CBytes),
         "fail": (c_int, handle, text),
+        "issue_ticket": (c_int, text, text, options, options, ms, POINTER(text)),
+        "answer_free": (None, text),
         **{f"{kind}_free": (None, handle)
            for kind in ("peer", "port", "topic", "publication", "subscription", "item", "queue")},
     }

@@ -95,7 +95,7 @@ std::shared_ptr<FullTransport::Setup> FullTransport::setup_of(std::uint32_t peer
   const Bytes statement = wire::sign_statement(crypto_, network_, self.id, *self.secret, draft, room);
   setup->record.assign(statement.begin(), statement.end());
   setup->link.crypto = &crypto_;
-  setup->link.features = feature_interleaving;
+  setup->link.features = feature_interleaving | (conditions_.dials.metered ? feature_acknowledgements : 0);
   setup->link.identity = &setup->identity;
   setup->link.network = network_;
   setup->link.peer_record = setup->record;
@@ -184,7 +184,7 @@ void FullTransport::pump(Time now, std::uint32_t connection, std::uint8_t end) {
     if (unsent.empty())
       unsent.assign(
           out_.data(),
-          out_.data() + link.fill(std::span{out_}.first(rate == 0 ? out_.size() : thin_socket_bytes)));
+          out_.data() + link.fill(std::span{out_}.first(rate == 0 ? out_.size() : thin_socket_bytes), now));
     const std::size_t size = std::min(piece, unsent.size());
     if (size == 0) return;
     const std::uint32_t slot = take_slot();

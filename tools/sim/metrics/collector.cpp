@@ -104,6 +104,16 @@ std::string_view name_of(wire::Kind kind) {
     case Kind::taken_ask:
     case Kind::taken_runs:
     case Kind::taken: return "taken";
+    case Kind::access_query: return "access_query";
+    case Kind::access_scope: return "access_scope";
+    case Kind::network_key_request: return "network_key_request";
+    case Kind::network_key_offer: return "network_key_offer";
+    case Kind::leaf_report: return "leaf_report";
+    case Kind::device_digest: return "device_digest";
+    case Kind::device_fetch: return "device_fetch";
+    case Kind::device_entries: return "device_entries";
+    case Kind::device_ask: return "device_ask";
+    case Kind::device_reply: return "device_reply";
     case Kind::leaf_hello: return "leaf_hello";
     case Kind::leaf_watch: return "leaf_watch";
     case Kind::leaf_join: return "leaf_join";

@@ -112,8 +112,8 @@ bool Ghost::is_excused(const Session& session, const NumberJudge::Event& e) cons
     return verdicts_.excuse("beyond_the_retention");
   // "A minority is lost: nothing is lost."
   if (topic.has_lost_quorum_since(published)) return verdicts_.excuse("lost_replicas");
-  // "Without checkpoints, a new replica in memory reports the payloads that the others no longer hold as
-  // expired."
+  // In memory and without checkpoints, "the new replica reports the payloads that the others no longer hold
+  // as expired".
   if (published < *long_faults_end_ && std::ranges::count(topic.new_replicas, session.peer) > 0)
     return verdicts_.excuse("new_replica_in_memory");
   if (stream.ended == never) return false;

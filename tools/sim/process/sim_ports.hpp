@@ -99,6 +99,7 @@ class SimStore final : public StorePort {
   [[nodiscard]] bool has_tried_to_store(std::uint64_t revision) const override;
   [[nodiscard]] std::optional<Error> catalog_failure() const override { return std::nullopt; }
   Result<void> store_rules(std::string_view /*content*/) override { return {}; }
+  Result<void> append_rules(std::string_view /*content*/) override { return {}; }
 
  private:
   Cluster& cluster_;

@@ -115,8 +115,8 @@ void EventOracle::check_start(const Subscribed& reading, std::uint64_t index, co
   // "An event that was stored less than a second before the call may still be in transit, and count as new."
   if (reading.called_at - published.acknowledged_at < std::chrono::seconds{1})
     return stage_.excuse("in_transit");
-  // "So may an older one whose time lies after the call, by clocks that differ, if it arrives without repair
-  // or the topic has no replicas."
+  // "An older event can count as new too if the clocks differ so much that its time lies after the call. That
+  // happens only if the event arrives without repair, or the topic has no replicas."
   const bool has_replicas = published.spec->durability == Durability::disk;
   if (event.time() + std::chrono::seconds{1} >= reading.called_on && (event.hops() > 0 || !has_replicas))
     return stage_.excuse("dated_after_the_call");
@@ -126,8 +126,8 @@ void EventOracle::check_start(const Subscribed& reading, std::uint64_t index, co
                        " ms before the call");
 }
 
-// "The replicas cannot date an event that was stored just before the call. They also cannot date one after
-// their own restart, after a wait of ten minutes, or after the subscriber's clock has jumped."
+// The replicas cannot date an event in these cases: "The event was stored just before the call. The replicas
+// have restarted, the subscription has waited for ten minutes, or the subscriber's clock has jumped."
 bool EventOracle::is_of_unknown_age(const Subscribed& reading, Time told_at, const Gap& gap) const {
   const Duration wait = told_at - reading.called_at, margin = std::chrono::seconds{5} + wait / 25;
   const auto is_recent = [&](const Published& published) {
@@ -174,7 +174,8 @@ bool EventOracle::is_owed(const Subscribed& reading, std::uint64_t event) const 
   // "The publisher crashes after `stored`: delivered if a peer that holds it survives."
   if (published.spec->durability == Durability::memory && !stage_.is_up(published.process)) return false;
   if (!reading.first_number) {
-    // "If it starts more than five seconds after the call, it gets the events in between, or one gap."
+    // "If a subscription starts more than five seconds after the call, it gets the events in between, or one
+    // gap."
     if (published.spec->durability == Durability::disk &&
         published.at > reading.called_at + std::chrono::seconds{5})
       return true;

@@ -1,79 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "node/gateway/mqtt/websocket/websocket.hpp"
 
-#include <wslay/wslay.h>
-
 namespace boato::gateway::mqtt {
 namespace {
 
 // Small writes share a frame. Beyond this size they are passed on at once, so that they count as congestion.
 constexpr std::size_t frame_bytes = std::size_t{16} << 10;
 
+using FramesEnd = transport::WebSocketFrames::End;
+
+std::string_view reason_for(FramesEnd end) {
+  if (end == FramesEnd::text_frame) return "MQTT needs binary WebSocket frames";
+  return end == FramesEnd::malformed ? "a WebSocket frame is malformed" : "";
+}
+
 }  // namespace
 
-WebSocket::WebSocket(Loop& loop, const OriginRule& origins, std::shared_ptr<Client> connection)
-    : loop_{loop}, origins_{origins}, connection_{std::move(connection)} {}
-
-WebSocket::~WebSocket() { wslay_event_context_free(framing_); }
+WebSocket::WebSocket(Loop& loop, const transport::UpgradeRule& rule, std::shared_ptr<Client> connection)
+    : loop_{loop}, rule_{rule}, connection_{std::move(connection)} {}
 
 std::size_t WebSocket::upgrade(std::string_view input) {
-  const Upgrade answer = answer_upgrade(input, origins_, connection_->local_address());
+  const transport::Upgrade answer = transport::answer_upgrade(input, rule_, connection_->local_address());
   if (answer.size == 0) return 0;
   connection_->write(answer.response);
   if (answer.refusal.empty())
-    start_framing();
+    frames_.emplace(transport::WebSocketFrames::Side::server);
   else
     connection_->close(answer.refusal);
   return answer.size;
 }
 
-void WebSocket::start_framing() {
-  wslay_event_callbacks callbacks{};
-  callbacks.recv_callback = [](wslay_event_context_ptr framing, std::uint8_t* buffer, std::size_t size, int,
-                               void* data) -> ssize_t {
-    std::string_view& unread = static_cast<WebSocket*>(data)->unread_;
-    if (unread.empty()) {
-      wslay_event_set_error(framing, WSLAY_ERR_WOULDBLOCK);
-      return -1;
-    }
-    const std::size_t copied = unread.copy(reinterpret_cast<char*>(buffer), size);
-    unread.remove_prefix(copied);
-    return static_cast<ssize_t>(copied);
-  };
-  callbacks.send_callback = [](wslay_event_context_ptr, const std::uint8_t* buffer, std::size_t size, int,
-                               void* data) {
-    static_cast<WebSocket*>(data)->connection_->write({reinterpret_cast<const char*>(buffer), size});
-    return static_cast<ssize_t>(size);
-  };
-  callbacks.on_frame_recv_start_callback = [](wslay_event_context_ptr,
-                                              const wslay_event_on_frame_recv_start_arg* frame, void* data) {
-    static_cast<WebSocket*>(data)->on_frame_start(frame->opcode);
-  };
-  callbacks.on_frame_recv_chunk_callback = [](wslay_event_context_ptr,
-                                              const wslay_event_on_frame_recv_chunk_arg* chunk, void* data) {
-    auto& self = *static_cast<WebSocket*>(data);
-    if (self.in_data_frame_)
-      self.input_.append(reinterpret_cast<const char*>(chunk->data), chunk->data_length);
-  };
-  if (wslay_event_context_server_init(&framing_, &callbacks, this) != 0)
-    return connection_->close("there is no memory for a WebSocket");
-  wslay_event_config_set_no_buffering(framing_, 1);
-}
-
-void WebSocket::on_frame_start(std::uint8_t opcode) {
-  if (opcode == WSLAY_TEXT_FRAME) end_reason_ = "MQTT needs binary WebSocket frames";
-  in_data_frame_ = !end_reason_ && (opcode == WSLAY_BINARY_FRAME || opcode == WSLAY_CONTINUATION_FRAME);
+void WebSocket::write_frames() {
+  std::string bytes;
+  frames_->write_to(bytes);
+  if (!bytes.empty()) connection_->write(bytes);
 }
 
 std::size_t WebSocket::on_bytes(std::string_view input) {
-  if (framing_ == nullptr) return upgrade(input);
-  unread_ = input;
-  const bool failed = wslay_event_recv(framing_) != 0;
-  unread_ = {};
-  if (!end_reason_ && (failed || wslay_event_want_read(framing_) == 0))
-    end_reason_ = wslay_event_get_close_received(framing_) != 0 ? "" : "a WebSocket frame is malformed";
+  if (!frames_) return upgrade(input);
+  frames_->receive(input, input_);
   offer();
-  wslay_event_send(framing_);
+  write_frames();
   return input.size();
 }
 
@@ -86,7 +53,8 @@ void WebSocket::offer() {
   }
   if (rest.size() != input_.size()) std::string{rest}.swap(input_);
   if (!reading_) return;
-  if (end_reason_) return close(*end_reason_);
+  // The connection closes once the session has taken the bytes that precede the end of the frames.
+  if (frames_ && frames_->end() != FramesEnd::none) return close(reason_for(frames_->end()));
   connection_->set_reading(true);
 }
 
@@ -111,20 +79,16 @@ void WebSocket::write(std::string_view data) {
 
 void WebSocket::flush() {
   if (output_.empty()) return;
-  const wslay_event_msg message{WSLAY_BINARY_FRAME, reinterpret_cast<const std::uint8_t*>(output_.data()),
-                                output_.size()};
-  wslay_event_queue_msg(framing_, &message);
-  std::string{}.swap(output_);
-  wslay_event_send(framing_);
+  frames_->send(std::exchange(output_, {}));
+  write_frames();
 }
 
 void WebSocket::close(std::string_view reason) {
   if (closed()) return;
   flush();
-  if (framing_ != nullptr) {
-    wslay_event_queue_close(framing_, end_reason_ ? WSLAY_CODE_UNSUPPORTED_DATA : WSLAY_CODE_NORMAL_CLOSURE,
-                            nullptr, 0);
-    wslay_event_send(framing_);
+  if (frames_) {
+    frames_->close();
+    write_frames();
   }
   connection_->close(reason);
 }

@@ -3,17 +3,15 @@
 #pragma once
 
 #include "node/gateway/common/client.hpp"
-#include "node/gateway/mqtt/websocket/upgrade.hpp"
 #include "node/loop/loop.hpp"
-
-struct wslay_event_context;
+#include "node/transport/websocket_frames.hpp"
+#include "node/transport/websocket_upgrade.hpp"
 
 namespace boato::gateway::mqtt {
 
 class WebSocket final : public Session, public Client, public std::enable_shared_from_this<WebSocket> {
  public:
-  WebSocket(Loop& loop, const OriginRule& origins, std::shared_ptr<Client> connection);
-  ~WebSocket() override;
+  WebSocket(Loop& loop, const transport::UpgradeRule& rule, std::shared_ptr<Client> connection);
   WebSocket(const WebSocket&) = delete;
   WebSocket& operator=(const WebSocket&) = delete;
 
@@ -48,21 +46,17 @@ class WebSocket final : public Session, public Client, public std::enable_shared
 
  private:
   std::size_t upgrade(std::string_view input);
-  void start_framing();
-  void on_frame_start(std::uint8_t opcode);
   void offer();
   void flush();
+  void write_frames();
 
   Loop& loop_;
-  const OriginRule& origins_;
+  const transport::UpgradeRule& rule_;
   std::shared_ptr<Client> connection_;
   std::shared_ptr<Session> session_;
-  wslay_event_context* framing_ = nullptr;  // null before the upgrade
-  std::string_view unread_;                 // during on_bytes()
-  std::string input_, output_;              // MQTT bytes
-  bool reading_ = true, in_data_frame_ = false;
-  // Set when the frames have ended. The connection closes once the session has taken the bytes before that.
-  std::optional<std::string_view> end_reason_;
+  std::optional<transport::WebSocketFrames> frames_;  // empty before the upgrade
+  std::string input_, output_;                        // MQTT bytes
+  bool reading_ = true;
 };
 
 }  // namespace boato::gateway::mqtt

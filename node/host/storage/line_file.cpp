@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "node/host/storage/timeline_file.hpp"
+#include "node/host/storage/line_file.hpp"
 
 #include "node/host/base/durable_files.hpp"
 #include "node/host/storage/catalog_file.hpp"
@@ -18,8 +18,6 @@
 namespace boato {
 namespace {
 
-constexpr std::string_view timeline_family = "boato-timeline-", timeline_format = "boato-timeline-1";
-
 // SipHash with a key of zeros. It only detects damage.
 std::string line_checksum(std::string_view item) {
   constexpr std::array<unsigned char, crypto_shorthash_KEYBYTES> key{};
@@ -30,26 +28,26 @@ std::string line_checksum(std::string_view item) {
 
 }  // namespace
 
-std::string timeline_line(std::string_view item) {
+std::string checked_line(std::string_view item) {
   return encode_file_item(bytes(item)) + ' ' + line_checksum(item) + '\n';
 }
 
-TimelineFile read_timeline_file(const std::string& path) {
-  TimelineFile read;
+LineFile read_line_file(const std::string& path, std::string_view format) {
+  LineFile read;
   std::ifstream file{path};
   if (!file && errno != ENOENT) read.problem = path + " cannot be read: " + std::strerror(errno);
   if (!file) return read;
   std::string line;
   std::getline(file, line);
-  read.is_newer = line != timeline_format && line.starts_with(timeline_family);
+  read.is_newer = line != format && line.starts_with(format.substr(0, format.rfind('-') + 1));
   if (read.is_newer) {
     read.problem = path + " was written by a newer version of boato, so new changes are kept in memory only";
     return read;
   }
-  std::size_t damaged = line == timeline_format ? 0 : 1;
+  std::size_t damaged = line == format ? 0 : 1;
   while (std::getline(file, line)) {
     const auto item = decode_file_item(std::string_view{line}.substr(0, line.find(' ')));
-    if (item && !file.eof() && timeline_line(text(*item)) == line + '\n')
+    if (item && !file.eof() && checked_line(text(*item)) == line + '\n')
       read.items.emplace_back(text(*item));
     else
       ++damaged;
@@ -58,17 +56,18 @@ TimelineFile read_timeline_file(const std::string& path) {
   return read;
 }
 
-int write_timeline_lines(const std::string& path, std::string_view lines, bool replaces) {
-  if (replaces) {
+int write_line_file(const std::string& path, std::string_view format, std::string_view lines, LineWrite how) {
+  if (how == LineWrite::replace) {
     NewFile file{path};
-    file.write(std::string{timeline_format} + '\n');
+    file.write(std::string{format} + '\n');
     file.write(lines);
     return file.replace() ? 0 : errno;
   }
   const FileHandle file{::open(path.c_str(), O_WRONLY | O_APPEND | O_CLOEXEC)};
   const ssize_t written = file ? ::write(file.get(), lines.data(), lines.size()) : -1;
   if (written < 0) return errno;
-  return std::cmp_equal(written, lines.size()) ? 0 : ENOSPC;
+  if (std::cmp_not_equal(written, lines.size())) return ENOSPC;
+  return how == LineWrite::append || ::fdatasync(file.get()) == 0 ? 0 : errno;
 }
 
 }  // namespace boato
