@@ -3,6 +3,7 @@
 """The console in headless Chromium."""
 import json
 import os
+import signal
 import socket
 import subprocess
 
@@ -42,6 +43,34 @@ class Console(LabTest):
         leaf.run("pub", "readings", "20.5", "--receipt", "accepted").ok()
         self.page.press("pump7")
         self.page.shows(".card", "Outbox", "readings")
+
+    def test_the_devices_are_listed_searched_and_paged(self):
+        page, at = self.page, lambda *words: self.lab.run("--config", "a/boato.toml", *words).ok()
+        at("init", "--name", "a", "--listen", self.lab.address())
+        at("invite", "--leaf", *(f"meter-{n:02}" for n in range(60)))
+        node = self.lab.node("a", "--config", "a/boato.toml", "--http", "0")
+        self.lab.run("--config", "m/boato.toml", "join", "meter-03.invitation", "--listen", self.lab.address()).ok()
+        at("access", "deny", "meter-05")
+        self.lab.node("meter-02", "--config", "m/boato.toml", join=node)
+        page.open(node, "devices")
+        page.shows("tbody tr", "meter-02 (invited as meter-03)", "connected", "now", "current", "empty")
+        page.press("Next")
+        page.shows(".pager", "51 to 60 of 60")
+        page.shows("tbody tr", "meter-59", "invited", "never")
+        page.type("input[type=search]", "meter-0")
+        until(lambda: len(page.find_all("tbody tr")) == 10, "the search has ten results")
+
+        os.rename(self.lab.path("a/network.key"), self.lab.path("a/network.key.previous"))
+        self.lab.run("key", "new", "a/network.key").ok()
+        node.send(signal.SIGHUP)
+        page.find("input[type=checkbox]").click()
+        until(lambda: len(page.find_all("tbody tr")) == 8, "one device has got the key, and a denied one needs none")
+        if folder := os.environ.get("BOATO_SCREENSHOTS"):
+            page.save(f"{folder}/devices.png")
+        page.press("Overview")
+        page.shows(".problem", "Network key missing", "and 46 more")
+        page.press("meter-00")
+        until(lambda: len(page.find_all("tbody tr")) == 1 and "meter-00" in page.texts("tbody tr")[0], "it is found")
 
     def test_a_quiet_store_raises_no_false_alarm(self):
         page, node = self.page, self.lab.node("a", "--http", "0", disk=True)

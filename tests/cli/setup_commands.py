@@ -33,6 +33,8 @@ class Setup(LabTest):
 
         self.assertEqual(len(self.at("b", "topic", "create", "sensors/1", "--durability", "disk", "--json").ok()
                              .objects()[0]["replicas"]), 3)
+        until(lambda: self.at("a", "health").code == 0, "a healthy overlay")
+        self.assertEqual(self.at("a", "health", "--json").objects()[0]["risks"], [])
         reader = self.lab.sub("d", "sensors/1", "--json", "--config", "d/boato.toml")
         self.at("e", "pub", "sensors/1", "21.5").ok()
         reader.need(lambda: payloads(reader) == ["21.5"], "the event")
@@ -41,6 +43,29 @@ class Setup(LabTest):
         self.assertEqual(reader.wait(), 4)
         for secret in ("a/authority.key", "b/network.key", "b/data/identity", "b.invitation"):
             self.assertEqual(os.stat(self.lab.path(secret)).st_mode & 0o777, 0o600)
+
+    def test_a_host_joins_while_the_inviting_node_is_down(self):
+        first = self.start("a", "init", "--name", "a")
+        self.at("a", "invite", "b").ok()
+        self.start("b", "join", "b.invitation")
+        addresses = until(lambda: (nodes := self.at("a", "nodes", "--json").objects())[1:] and nodes, "two nodes")
+        seeds = self.at("a", "invite", "c", "--json").ok().objects()[0]["seeds"]
+        self.assertCountEqual(seeds, [node["addresses"][0] for node in addresses])
+        first.stop()
+        self.start("c", "join", "c.invitation")
+
+    def test_urls_pass_through_an_invitation(self):
+        def seeds(*args):
+            return self.at("a", "invite", "b", "--print", "--json", *args).ok().objects()[0]["seeds"]
+        address, url = self.lab.address(), "wss://localhost/overlay"
+        self.at("a", "init", "--name", "a", "--listen", address).ok()
+        self.assertEqual(seeds("--add-seed", url, "--add-seed", address), [address, url])
+        self.assertEqual(seeds("--seed", url), [url])
+        self.assertEqual(seeds("--set", f"network.advertise={url}"), [url])
+        self.assertEqual(seeds("--set", f"network.listen=wss://{address}/a"), [f"wss://{address}/a", address])
+        self.need_exit(self.at("a", "invite", "b", "--print", "--seed", "https://localhost/overlay"), 2, "wss://")
+        self.at("b", "join", self.at("a", "invite", "b", "--print", "--seed", url).ok().text.strip()).ok()
+        self.assertIn(f'join = ["{url}"]', pathlib.Path(self.lab.path("b/boato.toml")).read_text())
 
     def test_an_invited_leaf_survives_an_outage(self):
         server = self.start("a", "init", "--name", "a")

@@ -9,23 +9,17 @@ DISK = ("--durability", "disk")
 
 
 class Field:
-    def __init__(self, lab, *args):
+    def __init__(self, lab, *args, servers=("s1", "s2", "s3")):
         """All nodes get the `args`."""
         self.lab, self.net, self.args = lab, Network(lab), args
         self.segment = self.net.segment()
         self.servers = []
-        for name in ("s1", "s2", "s3"):
+        for name in servers:
             self.servers.append(self.machine(name).node(*args, join=self.servers[:1], disk=True))
         await_links(self.servers)
 
     def machine(self, name):
-        machine = self.net.machine(name, self.segment)
-        machine.sh("ip link set eth0 gso_max_segs 1")
-        machine.nft("""table ip count {
-                         chain in { type filter hook input priority 0; iifname "eth0" counter; }
-                         chain out { type filter hook output priority 0; oifname "eth0" counter; }
-                       }""")
-        return machine
+        return count_ip_bytes(self.net.machine(name, self.segment))
 
     def leaf(self, machine, *args):
         return machine.node("--leaf", *self.args, *args, join=self.servers, disk=True)
@@ -40,8 +34,17 @@ class Field:
         self.segment.sh(f"tc qdisc replace dev p{machine.holder.pid}e0 {limit}")
 
 
+def count_ip_bytes(machine):
+    machine.sh("ip link set eth0 gso_max_segs 1")
+    machine.nft("""table ip count {
+                     chain in { type filter hook input priority 0; iifname "eth0" counter; }
+                     chain out { type filter hook output priority 0; oifname "eth0" counter; }
+                   }""")
+    return machine
+
+
 def ip_bytes(machine):
-    """What a machine of a Field has received and sent so far."""
+    """What a machine has received and sent since count_ip_bytes()."""
     items = json.loads(machine.sh("nft -j list table ip count"))["nftables"]
     return [item["rule"]["expr"][-1]["counter"]["bytes"] for item in items if "rule" in item]
 

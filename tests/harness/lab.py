@@ -57,7 +57,8 @@ class Lab:
 
     def env(self, more=None):
         """The whole environment of a child. It inherits the options of the sanitizers."""
-        inherited = {name: value for name, value in os.environ.items() if not name.startswith(("BOATO_", "XDG_"))}
+        inherited = {name: value for name, value in os.environ.items()
+                     if not name.startswith(("BOATO_", "XDG_")) and not name.upper().endswith("_PROXY")}
         return {**inherited, **self._variables, **(more or {})}
 
     def port(self):

@@ -32,6 +32,15 @@ class Leaves(NetworkTest):
                 sub.stop()
         self.assertEqual(two.history("log"), list("0123"))
 
+    def test_a_leaf_learns_of_a_subscription_at_its_parent(self):
+        parent = self.lab.node("parent")
+        leaf = self.lab.node("leaf", "--leaf", join=parent)
+        leaf.sub("news")
+        self.assertNotEqual(leaf.run("pub", "news", "early", "--wait-subs", "2", "-W", "1s").code, 0)
+        sub = parent.sub("news")
+        leaf.run("pub", "news", "seen", "--wait-subs", "2", "-W", "20s").ok()
+        self.need_payloads(sub, ["seen"])
+
     def test_patterns_targets_requests_and_queues(self):
         field, one, two = self.two_leaves_behind_nats()
         server = field.servers[2]

@@ -126,6 +126,18 @@ class Rolling(LabTest):
                 for host in self.replicas + clients if topic.endswith("disk") else []:
                     self.need_same(host.history(topic), receipts)
 
+    def test_an_old_leaf_is_listed_with_its_handshake(self):
+        if not self.has_leaves:
+            self.skipTest("leaves need release 0.4.0")
+        leaf = self.leaf("old-leaf", OLD)
+        for host in self.replicas:
+            self.upgrade(host)
+        key = self.lab.run("key", "show", "network.key").text.strip()
+        wanted = {"id": leaf.id, "name": "old-leaf", "state": "connected", "version": "0.4.0", "key": key}
+        for host in self.replicas:
+            until(lambda: [{field: device[field] for field in wanted} for device in host.call("devices")] == [wanted],
+                  f"{host.name} lists the leaf")
+
     def test_outboxes_are_delivered_whichever_side_is_upgraded_first(self):
         if not self.has_leaves:
             self.skipTest("leaves need release 0.4.0")
