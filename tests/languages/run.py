@@ -2,6 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """One table of scenarios runs through the command, C++, C, and Python's Peer and connect(), blocking and in asyncio.
 
+With BOATO_JAVASCRIPT=1 it also runs through JavaScript, whose package tools/js/build must have built.
+
 An actor reads steps of three words, and answers each with a line:
 
   declare NAME KIND   a totally ordered disk topic that is plain, aged (10 minutes), counted (1,000) or split (3)
@@ -22,7 +24,8 @@ from typing import Callable, Iterator
 from harness import BUILD, SOURCE, Lab, LabTest, Process, library_variables, main, program, until
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-ACTORS = 7
+JAVASCRIPT = os.environ.get("BOATO_JAVASCRIPT") == "1"
+ACTORS = 8 if JAVASCRIPT else 7
 Steps = Iterator[tuple[int, str, str]]  # an actor, a step, and its answer
 RETENTION = {"plain": (0, 10 << 30, 0), "aged": (600 * 10**6, 0, 0), "counted": (0, 0, 1000), "split": (0, 10 << 30, 0)}
 
@@ -117,6 +120,10 @@ class Guarded(LabTest):
                                     ("connect", [], without_library):
                 actors.append(self.lab.start(f"{style}-{kind}", f"{HERE}/actor.py", style, *words, env=env,
                                              program="/usr/bin/python3", stdin=subprocess.PIPE))
+        if JAVASCRIPT:
+            self.lab.run("invite", "javascript").ok()
+            actors.append(self.lab.start("javascript", f"{HERE}/actor.mjs", "javascript.invitation", program="node",
+                                         stdin=subprocess.PIPE))
         return actors
 
     def test_what_one_creates_or_writes_each_other_opens_and_reads(self) -> None:
