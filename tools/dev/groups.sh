@@ -60,6 +60,7 @@ static_checks() {
   group "eslint and tsc" tools/dev/web/lint
   group "house rules" tools/dev/tidy.py --build "build/$1"
   group clang-tidy tools/dev/lint.py --only cpp --build "build/$1"
+  configure wasm && group "clang-tidy for wasm" tools/dev/lint.py --only cpp --build build/wasm
 }
 
 # changed_checks FILE...: the same for these files. build/quick must be configured.
@@ -72,7 +73,7 @@ changed_checks() {
   mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.[ch]pp$')
   [ ${#sources[@]} -eq 0 ] || group format tools/dev/format --check "${sources[@]}"
   [ $# -eq 0 ] || group linters tools/dev/lint.py --build build/quick "$@"
-  [[ " $*" != *" node/page/"* && " $*" != *" tools/dev/web/"* ]] || group "eslint and tsc" tools/dev/web/lint
+  [[ ! " $*" =~ \ (node/page|tools/dev/web|tools/js|tests/js|tests/languages)/ ]] || group "eslint and tsc" tools/dev/web/lint
   group layers tools/dev/layers.py --check
   group "house rules" tools/dev/tidy.py --build build/quick
 }

@@ -3,6 +3,7 @@
 """Runs flake8, mypy and clang-tidy on the files that tools/dev/lint-exempt.txt does not list.
 
 mypy skips tests/. clang-tidy needs a configured build folder: cmake --preset test.
+Only the folder of the preset wasm can check node/wasm/, and it checks nothing else.
 The exit code is 0 without findings, 1 with findings, and 2 if the linters could not run.
 """
 import argparse
@@ -22,6 +23,8 @@ from source_tree import ROOT, configured_build, project_files
 
 EXEMPT_LIST = "tools/dev/lint-exempt.txt"
 COMPILER = "clang++-16"
+WASM_COMPILER = "clang++-22"
+WASM_TARGET = "--target=wasm32-wasi"
 STANDARD = "-std=c++20"  # also for a unit that is built as C++17, because it is read together with others
 CLANG_TIDY = "clang-tidy-22"  # versions before 21 also run every check on all system headers
 COMPILE_ERROR = "[clang-diagnostic-error]"
@@ -86,6 +89,8 @@ def compiled_units(build: Path) -> list[Unit]:
     for entry in json.loads((build / "compile_commands.json").read_text()):
         command = re.sub(r" -isystem ", " -isystem", entry["command"])
         flags = [STANDARD, *(word for word in shlex.split(command) if word.startswith(("-D", "-I", "-isystem")))]
+        if WASM_TARGET in command:
+            flags += [WASM_TARGET, "-fno-exceptions", f"--include={ROOT}/node/wasm/shim/one_thread.hpp"]
         source = Path(entry["directory"], entry["file"])
         if source.parent.name == "Unity":
             included = re.findall(r'^#include "(.*)"', source.read_text(), re.M)
@@ -136,7 +141,8 @@ def source_text(files: list[str]) -> str:
 def cache_entry(unit: Unit, cache: Path) -> Path:
     """Returns the file that exists if the unit has passed with these rules, comments and macros."""
     text = source_text(unit.files).encode()
-    expanded = subprocess.run([COMPILER, *unit.flags, "-w", "-E", "-C", "-dD", "-x", "c++", "-"],
+    compiler = WASM_COMPILER if WASM_TARGET in unit.flags else COMPILER
+    expanded = subprocess.run([compiler, *unit.flags, "-w", "-E", "-C", "-dD", "-x", "c++", "-"],
                               input=text, capture_output=True)
     rules = (ROOT / ".clang-tidy").read_bytes() + Path(__file__).read_bytes()
     return cache / hashlib.sha256(rules + text + expanded.stdout).hexdigest()
@@ -188,7 +194,9 @@ def lint_cpp(files: list[str], build: Path) -> list[str]:
         for unit, entry in zip(units, pool.map(lambda unit: cache_entry(unit, cache), units)):
             if not entry.exists():
                 folder = next((name for name in GROUPS if unit.files[-1].startswith(name)), "")
-                groups.setdefault(folder, []).append((unit, entry))
+                # A file named no_X.cpp replaces X.cpp in some builds, so the two cannot be read together.
+                is_alternative = Path(unit.files[-1]).name.startswith("no_")
+                groups.setdefault(unit.files[-1] if is_alternative else folder, []).append((unit, entry))
         return [finding for findings in pool.map(lint_group, groups.values()) for finding in findings]
 
 
@@ -214,6 +222,7 @@ def main() -> int:
     cpp = [path for path in files
            if arguments.only != "python" and is_cpp(path) and (arguments.all or path not in exempt)]
     build = arguments.build.resolve()
+    cpp = [path for path in cpp if path.startswith("node/wasm/") == (build.name == "wasm")]
     if cpp and not (build / "compile_commands.json").exists():
         print(f"lint: {build} is not configured. Run: cmake --preset test", file=sys.stderr)
         return 2
