@@ -134,3 +134,39 @@ test("close() reports events that nobody has", async (t) => {
   await second.send("b");
   await assert.rejects(cut.close({ timeout: 0.1 }), { code: "timeout", message: /1 accepted events/ });
 });
+
+test("close() does not report a failure that wait() has thrown", async (t) => {
+  const lab = new Lab(t);
+  const { url } = await lab.node();
+  for (const ignored of [0, 1]) {
+    const peer = await lab.peer({ join: url, log: () => {} });
+    const topic = await peer.topic("log", log);
+    const sent = [await topic.send("a", { expect: 70 }), await topic.send("b", { expect: 80 })];
+    await topic.publish("after both", patient);
+    for (const each of sent.slice(0, 2 - ignored)) await assert.rejects(each.wait(patient), { code: "expect_failed" });
+    await assert.rejects(sent[0].wait(patient), { code: "expect_failed" });
+    if (ignored) await assert.rejects(peer.close(patient), { code: "expect_failed" });
+    else await peer.close(patient);
+  }
+});
+
+test("group() and respond() keep to their timeout", async (t) => {
+  const lab = new Lab(t);
+  const node = await lab.node();
+  const peer = await lab.peer({ join: node.url });
+  node.child.kill("SIGSTOP");
+  // The engine's own limits are 5 s and 25 s.
+  const brief = () => ({ timeout: 0.05, signal: AbortSignal.timeout(2000) });
+  await assert.rejects(peer.group("room", { create: true, ...brief() }), boato.Timeout);
+  await assert.rejects(peer.respond("echo", brief()), boato.Timeout);
+  node.child.kill("SIGCONT");
+  await peer.group("room", { create: true, ...patient });
+  await assert.rejects(peer.request("echo", "a", patient), { code: "no_responders" });
+});
+
+test("close() closes the peer even if its signal is aborted already", async (t) => {
+  const [peer] = await new Lab(t).peers(1);
+  const events = await peer.subscribe("t", patient);
+  await assert.rejects(peer.close({ signal: AbortSignal.abort() }), { name: "AbortError" });
+  await assert.rejects(events.get({ timeout: 20 }), { code: "closed" });
+});

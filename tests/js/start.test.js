@@ -29,6 +29,8 @@ test("bad options and arguments give one clear error", async (t) => {
     [{ join: url, memoryMax: 1 }, /16 MiB/], [{ join: url, memoryMax: "16GiB" }, /memory_max/], [{ join: url, jion: 1 }, /jion/],
     [{ invitation: "boato-invitation-1:e30=:0" }, /damaged/], [{ invitation: join(lab.folder, "absent") }, /absent/]])
     await assert.rejects(boato.Peer.start(options), { code: "bad_config", message });
+  for (const admission of [{ ticket: () => "" }, { invitation: "absent" }])
+    await assert.rejects(boato.Peer.start({ join: url, network: "other", ...admission }), /TypeError: network excludes/);
   const peer = await lab.peer({ join: url });
   for (const [call, expected] of [
     [() => peer.topic("t", { order: "best" }), { code: "bad_config", message: /order must be one of/ }],
@@ -39,10 +41,12 @@ test("bad options and arguments give one clear error", async (t) => {
     [() => peer.subscribe("t", { where: "value >" }), { code: "bad_predicate" }],
     [() => peer.subscribe("t", { where: `${"(".repeat(2000)}a = 1${")".repeat(2000)}` }), { code: "bad_predicate" }],
     [() => peer.subscribe("t", { start: "soon" }), { code: "bad_config" }],
+    [() => peer.subscribe("t", { from: "beginning" }), { code: "bad_config", message: /use start/ }],
     [() => peer.subscribe("t", { timeout: NaN }), TypeError],
     [() => peer.publish("t", new Uint8Array(2 << 20), patient), { code: "too_large" }],
     [() => peer.publish("t", undefined), TypeError],
     [() => peer.publish("t", "a", { attributes: { a: 2n ** 63n } }), TypeError],
+    [() => peer.publish("t", "a", { attributes: new Map([["a", 1]]) }), TypeError],
     [() => peer.publish("t", "a", { expect: -1, ...patient }), { code: "bad_config" }],
     [() => peer.queue("q", { tries: "many" }), { code: "bad_config" }],
     [() => peer.group("#"), { code: "bad_name" }],

@@ -2,14 +2,17 @@
 // Peers without the network key, in an overlay of three nodes with an authority.
 import assert from "node:assert/strict";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, renameSync, symlinkSync } from "node:fs";
 import http from "node:http";
 import { join } from "node:path";
 import { test } from "node:test";
+import { pathToFileURL } from "node:url";
 import { GuardedLab } from "./guarded_lab.js";
-import { boato, numbered, patient, source, texts, until } from "./lab.js";
+import { boato, Lab, numbered, patient, source, staged, texts, until } from "./lab.js";
 
 const all = { publish: ["chat/#", "boato/#"], subscribe: ["chat/#", "boato/#"] };
+const fixture = (name) => join(source, "tests/js/fixtures", name);
+const holder = "yi2mpnaxmvd4owep27xhmje2esar5mcjqtc5pcbh65fhldha7zzq"; // of the fixture ticket-1
 
 test("holders at different nodes use every service, and nothing of them is stored", async (t) => {
   const lab = await GuardedLab.start(t, all);
@@ -96,9 +99,31 @@ test("a bad ticket is refused with its cause", async (t) => {
   await assert.rejects(issue(lab.nodes[0].id, { subscribe: "a/#/b" }), { code: "bad_name" });
 });
 
+test("a peer without a ticket is told that it needs one", async (t) => {
+  const lab = await GuardedLab.start(t, all, { count: 1 });
+  const peer = await lab.peer({ join: lab.nodes[0].url, wait: false });
+  let error;
+  do error = await peer.waitJoined({ timeout: 0.1 }).then(assert.fail, (reason) => reason);
+  while (error.code === "timeout");
+  assert.equal(error.code, "unreachable");
+  assert.match(error.message, /pass `ticket`/);
+});
+
+test("issueTicket works again after the module could not be loaded", async (t) => {
+  const lab = new Lab(t);
+  const at = (name) => join(lab.folder, name);
+  for (const name of ["src", "package.json"]) cpSync(join(staged, name), at(name), { recursive: true });
+  symlinkSync(join(staged, "node_modules"), at("node_modules"));
+  const copy = await import(pathToFileURL(at("src/index.js")));
+  const issue = () => copy.issueTicket(fixture("issuer-1"), holder, { publish: "chat" });
+  renameSync(at("src/boato.wasm.xz"), at("away"));
+  await assert.rejects(issue, { code: "internal", message: /cannot be loaded/ });
+  renameSync(at("away"), at("src/boato.wasm.xz"));
+  assert.match(await issue(), /^boato-ticket-1:/);
+});
+
 test("the first formats of an issuer's key and of a ticket are read", async () => {
-  const fixture = (name) => join(source, "tests/js/fixtures", name);
-  const ticket = readFileSync(fixture("ticket-1"), "utf8"), holder = "yi2mpnaxmvd4owep27xhmje2esar5mcjqtc5pcbh65fhldha7zzq";
+  const ticket = readFileSync(fixture("ticket-1"), "utf8");
   await assert.rejects(boato.Peer.start({ join: "ws://127.0.0.1:1", ticket: () => ticket }),
     { code: "not_allowed", message: new RegExp(`is for the peer ${holder}`) });
   const issued = await boato.issueTicket(fixture("issuer-1"), holder, { publish: "chat" });

@@ -103,7 +103,8 @@ export function bytesOf(data, what) {
  * @param {Attributes} attributes
  */
 export function attributeList(attributes) {
-  if (typeof attributes !== "object" || attributes === null) throw new TypeError("attributes must be an object");
+  if (typeof attributes !== "object" || attributes === null || Symbol.iterator in attributes)
+    throw new TypeError("attributes must be an object, and no Map or array");
   const entries = Object.entries(attributes);
   return [entries.length, ...entries.flatMap(([name, value]) => [checkedText(name, "a name"), valueOf(name, value)])];
 }

@@ -15,7 +15,7 @@ import { BoatoError } from "./errors.js";
  *   page's server. It is called at the start, and again before each ticket ends.
  * @property {string} [invitation] A file of `boato invite`, or its line. Only in Node.js.
  * @property {string} [name] For people. The default is the start of the id.
- * @property {string} [network] The overlay's name.
+ * @property {string} [network] The overlay's name. It excludes `ticket` and `invitation`, which name the overlay.
  * @property {import("./messages.js").Attributes} [attributes] What this peer says of itself.
  * @property {number | string} [memoryMax] For all queues and caches, in bytes or such as "64MiB".
  * @property {string | Uint8Array | (string | Uint8Array)[]} [ca] The certificates to trust, in PEM. Only in Node.js.

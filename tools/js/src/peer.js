@@ -31,6 +31,7 @@ export class Peer {
   /** @type {Promise<void> | undefined} */
   #closing;
   #cancelExitTask;
+  #isKeyless;
 
   /**
    * Returns when the peer has joined the overlay. It reconnects by itself from then on.
@@ -51,14 +52,15 @@ export class Peer {
 
   /**
    * @private
-   * @param {{engine: import("./core/engine.js").Engine, id: string, name: string}} started
+   * @param {Awaited<ReturnType<typeof startEngine>>} started
    */
-  constructor({ engine, id, name }) {
+  constructor({ engine, id, name, isKeyless }) {
     /** @readonly */
     this.id = id;
     /** @readonly */
     this.name = name;
     this.#engine = engine;
+    this.#isKeyless = isKeyless;
     this.#context = { engine, sender: new Sender(engine) };
     this.#cancelExitTask = atExit(() => {
       if (!this.#closing) this.close().catch((error) => engine.warn("close.failed", error.message));
@@ -71,7 +73,14 @@ export class Peer {
    */
   async waitJoined(options = {}) {
     const wait = new Wait(options, Infinity);
-    await wait.for(this.#engine.call("peerWaitJoined", [wait.timeout]));
+    try {
+      await wait.for(this.#engine.call("peerWaitJoined", [wait.timeout]));
+    } catch (error) {
+      // The engine advises to check the network key, for which this API has no option.
+      if (this.#isKeyless && hasCode(error, "unreachable") && error.message.includes("network key"))
+        error.message += ". This peer has no network key: if the overlay has one, pass `ticket`, or `invitation` in Node.js";
+      throw error;
+    }
   }
 
   /**
@@ -117,6 +126,7 @@ export class Peer {
    */
   async subscribe(pattern, { start = "now", timeout, signal, ...options } = {}) {
     const wait = new Wait({ timeout, signal });
+    if ("from" in options) throw new BoatoError("bad_config", "there is no option from: use start");
     const list = [checkedText(pattern, "the pattern"), ...optionList({ from: positionText(start), ...options })];
     const subscription = new Subscription(this.#engine, await this.#engine.open("subscribe", list, wait));
     const readsThePast = Boolean(options.durable) || (start !== "now" && !options.group);
@@ -144,7 +154,7 @@ export class Peer {
   async group(name, { create = false, hidden = false, timeout, signal, ...contract } = {}) {
     const wait = new Wait({ timeout, signal });
     const list = [checkedText(name, "the name"), ...optionList(contract), Boolean(create), Boolean(hidden)];
-    return new Group(this.#context, await this.#engine.open("groupOpen", list, wait), name);
+    return new Group(this.#context, await this.#openInTime("groupOpen", list, wait, `the group ${name}`), name);
   }
 
   /**
@@ -184,13 +194,14 @@ export class Peer {
   }
 
   /**
-   * Receives the requests that match the pattern. Responders with the same group share them.
+   * Receives the requests that match the pattern. Responders with the same group share them. The default timeout
+   * is 25 seconds.
    * @param {string} pattern
-   * @param {{group?: string, signal?: AbortSignal}} [options]
+   * @param {{group?: string} & Waiting} [options]
    */
   async respond(pattern, { group = "", ...waiting } = {}) {
     const list = [checkedText(pattern, "the pattern"), checkedText(group, "group")];
-    return new Responder(this.#engine, await this.#engine.open("respond", list, new Wait(waiting)));
+    return new Responder(this.#engine, await this.#openInTime("respond", list, new Wait(waiting, 25), `the responder ${pattern}`));
   }
 
   /**
@@ -198,11 +209,12 @@ export class Peer {
    * receipt nobody has asked for. After an abort, the closing goes on.
    * @param {Waiting} [options]
    */
-  async close(options = {}) {
-    const wait = new Wait(options);
+  async close({ signal, ...options } = {}) {
     const isFirst = !this.#closing;
-    this.#closing ??= this.#closeInOrder(new Wait({ timeout: wait.timeout }));
-    await wait.for(isFirst ? this.#closing : this.#closing.catch(() => {}));
+    this.#closing ??= this.#closeInOrder(new Wait(options));
+    const closed = this.#closing.catch(() => {});
+    // A signal that is aborted already throws here, when the closing has begun.
+    await new Wait({ signal, ...options }).for(isFirst ? this.#closing : closed);
   }
 
   /**
@@ -213,6 +225,24 @@ export class Peer {
   async #openTopic(name, contract, wait) {
     const list = [checkedText(name, "the name"), ...optionList(contract), wait.left];
     return new Topic(this.#context, await this.#engine.open("topicOpen", list, wait), name);
+  }
+
+  /**
+   * For the calls whose time limit in the engine is fixed. It ends a call early, or repeats it, to follow the wait's.
+   * @param {string} call
+   * @param {import("./core/boundary.js").Argument[]} list
+   * @param {Wait} wait
+   * @param {string} what
+   */
+  async #openInTime(call, list, wait, what) {
+    for (;;) {
+      try {
+        return await wait.within(this.#engine.call(call, list), `${what} was not ready in time`, (late) => this.#engine.drop(late));
+      } catch (error) {
+        wait.check();
+        if (!(error instanceof Timeout) || wait.left === 0) throw error;
+      }
+    }
   }
 
   /** @param {Wait} wait */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Work queues.
-import { Change, Wait } from "./core/waiting.js";
+import { Wait } from "./core/waiting.js";
 import { BoatoError, Timeout } from "./errors.js";
 import { Event } from "./messages.js";
 import { checkedNumber } from "./options.js";
@@ -67,18 +67,10 @@ export class Lease {
    */
   async #settle(action, seconds, wait) {
     if (this.#isSettled) throw new BoatoError("closed", "the lease is closed");
-    const decided = new Change();
-    let isDecided = false;
     const decision = this.#engine.call("leaseSettle", [this.#handle, action, seconds]);
-    decision.catch(() => {}).then(() => {
-      isDecided = true;
-      decided.announce();
-    });
     this.#isSettled = action !== "extend";
     if (this.#isSettled) this.#engine.drop(this.#handle, this);
-    while (!isDecided && wait.left > 0) await wait.until(decided.listen);
-    if (!isDecided) throw new Timeout("timeout", "the queue has not decided in time; the outcome is unknown");
-    await decision;
+    await wait.within(decision, "the queue has not decided in time; the outcome is unknown");
   }
 }
 

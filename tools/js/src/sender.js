@@ -5,6 +5,8 @@ import { BoatoError, hasCode } from "./errors.js";
 
 /** @typedef {import("./core/boundary.js").Argument} Argument */
 
+const unseenErrorsMax = 1024;
+
 /** An event on its way. */
 export class Publication {
   #engine;
@@ -13,11 +15,13 @@ export class Publication {
   /** @type {{number: number, error?: Error} | undefined} */
   #outcome;
   #isAwaited = false;
+  /** @type {(() => void) | undefined} Takes back the report of a failure that nobody had asked for. */
+  #onFailureSeen;
 
   /**
    * @internal
    * @param {import("./core/engine.js").Engine} engine
-   * @param {(error: Error) => void} onUnseenFailure
+   * @param {(error: Error) => (() => void) | undefined} onUnseenFailure
    */
   constructor(engine, onUnseenFailure) {
     this.#engine = engine;
@@ -25,7 +29,10 @@ export class Publication {
     const settle = (number, error) => {
       this.#outcome = { number, error };
       this.#change.announce();
-      if (error) queueMicrotask(() => this.#isAwaited || onUnseenFailure(error));
+      if (!error) return;
+      queueMicrotask(() => {
+        if (!this.#isAwaited) this.#onFailureSeen = onUnseenFailure(error);
+      });
     };
     this.#number = engine.expect({ resolve: settle, reject: (error) => settle(0, error) });
   }
@@ -49,6 +56,7 @@ export class Publication {
    * @returns {Promise<number>}
    */
   async receipt(wait) {
+    if (!this.#isAwaited) this.#onFailureSeen?.();
     this.#isAwaited = true;
     while (!this.#outcome && wait.left > 0) await wait.until(this.#change.listen);
     if (this.#outcome?.error) throw this.#outcome.error;
@@ -61,14 +69,23 @@ export class Sender {
   /** @type {Map<string, Set<Change>>} For each name, the sends that wait, in order. */
   #lines = new Map();
   #drained = new Change();
-  /** @type {Error | undefined} The first failure of an event whose receipt nobody has asked for. */
-  failure;
+  /** The number of failed events whose receipt nobody has asked for. */
+  #unseenCount = 0;
+  /** @type {Set<Error>} The first of their errors. */
+  #unseenErrors = new Set();
+  /** @type {Error | undefined} It stands for the errors that did not fit into that set. */
+  #lastError;
   /** The report of close() counts the events that are left over. */
   isClosing = false;
 
   /** @param {import("./core/engine.js").Engine} engine */
   constructor(engine) {
     this.#engine = engine;
+  }
+
+  /** The first failure of an event whose receipt nobody has asked for. */
+  get failure() {
+    return this.#unseenCount === 0 ? undefined : first(this.#unseenErrors) ?? this.#lastError;
   }
 
   /**
@@ -127,15 +144,27 @@ export class Sender {
     while (this.#lines.size > 0 && wait.left > 0) await wait.until(this.#drained.listen);
   }
 
-  /** @param {Error} error */
+  /**
+   * Returns a function that forgets the failure. Only the first failure is logged.
+   * @param {Error} error
+   */
   #noteFailure(error) {
-    if (this.failure || this.#engine.end || (this.isClosing && hasCode(error, "closed"))) return;
-    this.failure = error;
-    this.#engine.warn("send.failed", `an event that was sent has failed: ${error.message}`);
+    if (this.#engine.end || (this.isClosing && hasCode(error, "closed"))) return undefined;
+    if (!this.#lastError) this.#engine.warn("send.failed", `an event that was sent has failed: ${error.message}`);
+    this.#lastError = error;
+    ++this.#unseenCount;
+    if (this.#unseenErrors.size < unseenErrorsMax) this.#unseenErrors.add(error);
+    return () => {
+      --this.#unseenCount;
+      this.#unseenErrors.delete(error);
+    };
   }
 }
 
-/** @param {Set<Change>} line */
-function first(line) {
-  return line.values().next().value;
+/**
+ * @template T
+ * @param {Set<T>} set
+ */
+function first(set) {
+  return set.values().next().value;
 }

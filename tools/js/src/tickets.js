@@ -8,6 +8,15 @@ import { after, readIssuer } from "#platform";
 /** @type {Promise<Engine> | undefined} */
 let signer;
 
+/** The instance that signs. After a failure to load it, the next call tries again. */
+function loadedSigner() {
+  signer ??= Engine.load({}).catch((error) => {
+    signer = undefined;
+    throw error;
+  });
+  return signer;
+}
+
 /** @param {string | string[]} patterns */
 function patternList(patterns) {
   const list = [patterns].flat().map((pattern) => checkedText(pattern, "a pattern"));
@@ -26,8 +35,7 @@ export async function issueTicket(issuer, holder, { publish = [], subscribe = []
   refuseOthers(others);
   const line = await readIssuer(checkedText(issuer, "the issuer"));
   const rights = [...patternList(publish), ...patternList(subscribe), checkedNumber(expires, "expires")];
-  signer ??= Engine.load({});
-  return (await signer).prepare("ticketIssue", [line, checkedText(holder, "the holder"), ...rights]);
+  return (await loadedSigner()).prepare("ticketIssue", [line, checkedText(holder, "the holder"), ...rights]);
 }
 
 /** @type {Record<string, string>} By the reason with which a node closes the link. */

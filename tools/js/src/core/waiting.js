@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // The time limit and the signal of one call.
+import { Timeout } from "../errors.js";
 import { checkedNumber, refuseOthers } from "../options.js";
 import { keepAlive } from "#platform";
 
@@ -57,6 +58,31 @@ export class Wait {
       };
       promise.then(ending((value) => (signal?.aborted ? discard?.(value) : resolve(value))), ending(reject));
     });
+  }
+
+  /**
+   * Waits for something that does not know this time limit.
+   * @template T
+   * @param {Promise<T>} promise
+   * @param {string} detail The message of the Timeout.
+   * @param {(late: T) => void} [discard] Gets a value that comes after an abort or the timeout.
+   * @returns {Promise<T>}
+   */
+  async within(promise, detail, discard) {
+    const settled = new Change();
+    let isSettled = false;
+    promise.catch(() => {}).then(() => {
+      isSettled = true;
+      settled.announce();
+    });
+    try {
+      while (!isSettled && this.left > 0) await this.until(settled.listen);
+      if (!isSettled) throw new Timeout("timeout", detail);
+    } catch (error) {
+      promise.then(discard, () => {});
+      throw error;
+    }
+    return promise;
   }
 
   /**
