@@ -21,11 +21,17 @@ class SubscriptionTap final : public Tap, public std::enable_shared_from_this<Su
   SubscriptionTap(AsyncPeer& peer, Queue queue) : peer_{peer}, queue_{std::move(queue)} {}
 
   void set_limits(const TapLimits& limits) override {
-    static_cast<void>(Queue::set_limits(subscription, limits.window, limits.count));
+    limits_ = limits;
+    const std::uint64_t count = limits.count.value_or(UINT64_MAX);
+    const bool is_lower = count < count_;
+    if (is_lower || !is_draining_) count_ = count;
+    static_cast<void>(Queue::set_limits(subscription, limits.window, count_));
+    if (is_lower) drain();
   }
   void set_paused(bool paused) override {
+    is_paused_ = paused;
     ++changes_;
-    paused ? subscription.pause() : resume_in_order(UINT64_MAX);
+    paused ? subscription.pause() : drain();
   }
 
   Subscription subscription;
@@ -33,21 +39,34 @@ class SubscriptionTap final : public Tap, public std::enable_shared_from_this<Su
   std::function<DeliveryPtr(Lease)> adopt;
 
  private:
-  // A pause gives messages back. Later ones that are still on their way would overtake them, so the tap
-  // waits for those too. If their number rises, they are for other consumers.
-  void resume_in_order(std::uint64_t coming_before) {
+  // A pause or a lower count gives messages back. Later ones that are still on their way would overtake them,
+  // so the tap waits for those too, before it resumes or raises the count.
+  void drain() {
+    is_draining_ = true;
+    ++changes_;
+    await_drained(UINT64_MAX);
+  }
+
+  // If the number of coming messages rises, they are new ones, or for other consumers.
+  void await_drained(std::uint64_t coming_before) {
     peer_.loop().spawn(peer_.info(queue_), [weak = weak_from_this(), coming_before,
                                             asked_at = changes_](const Result<QueueInfo>& info) {
       const auto self = weak.lock();
       if (!self || self->changes_ != asked_at) return;
-      const bool waits = info && info->coming > 0 && info->coming <= coming_before;
-      waits ? self->resume_in_order(info->coming) : self->subscription.resume();
+      if (info && info->coming > 0 && info->coming <= coming_before) return self->await_drained(info->coming);
+      self->is_draining_ = false;
+      self->set_limits(self->limits_);
+      if (!self->is_paused_) self->subscription.resume();
     });
   }
 
   AsyncPeer& peer_;
   Queue queue_;
-  std::uint64_t changes_ = 0;  // An answer from before a pause does not count what that pause has given back.
+  TapLimits limits_;
+  std::uint64_t count_ = 0;  // The subscription's count, which stays below that of `limits_` while draining.
+  std::uint64_t changes_ =
+      0;  // An answer from before a change does not count what that change has given back.
+  bool is_paused_ = false, is_draining_ = false;
 };
 
 bool was_removed(const Queue& queue) {

@@ -116,13 +116,15 @@ class Memory(Case):
         self.assertIn(OWN_LIMIT.decode(), str(client.call(spec.Tx.Commit())))
 
     def test_a_sudden_run_of_large_messages_keeps_its_order(self) -> None:
+        """The gateway gives back what exceeds its smaller batch. A later message overtakes that only in some runs."""
         sender, reader = self.raw(), self.raw()
-        sender.call(spec.Queue.Declare(queue=self.name))
         sent = [b"%04d" % index * (1 if index < 20 else 30_000) for index in range(250)]
-        reader.call(spec.Basic.Consume(queue=self.name, no_ack=True))
-        sender.publish(self.name, sent)
-        sender.call(spec.Queue.Declare(queue=self.name))
-        self.assertEqual([reader.message()[1][:4] for _ in sent], [body[:4] for body in sent])
+        for queue in (f"{self.name}{run}" for run in range(20)):
+            sender.call(spec.Queue.Declare(queue=queue))
+            reader.call(spec.Basic.Consume(queue=queue, no_ack=True))
+            sender.publish(queue, sent)
+            sender.call(spec.Queue.Declare(queue=queue))
+            self.assertEqual([reader.message()[1][:4] for _ in sent], [body[:4] for body in sent])
 
     def test_the_messages_that_wait_for_all_channels_count(self) -> None:
         sender, reader = self.raw(), self.raw()
