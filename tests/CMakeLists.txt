@@ -269,6 +269,7 @@ if(BOATO_BUILD_TESTS)
     host/device_list_test.cpp
     host/drops_test.cpp
     host/endorsement_test.cpp
+    host/feed_test.cpp
     host/filter_test.cpp
     host/key_value_test.cpp
     host/node_report_test.cpp

@@ -23,22 +23,23 @@ void Backlog::Run::append_to(std::vector<MissedEvents>& list) const {
 }
 
 std::vector<MissedEvents> Backlog::add(const MissedEvents& events) {
-  const auto continues = [&](const Run& run) {
-    return run.first.topic.tag == events.topic.tag && run.first.stream == events.stream &&
-           run.part(events.range).number == events.number;
+  const auto is_of_stream = [&](const Run& run) {
+    return run.first.topic.tag == events.topic.tag && run.first.stream == events.stream;
   };
   // An order that spans streams would break if the events joined an earlier run.
   const bool spans_streams = events.topic.order != Order::none && events.topic.order != Order::fifo;
-  const auto candidates = spans_streams && !runs_.empty() ? std::prev(runs_.end()) : runs_.begin();
-  auto run = std::find_if(candidates, runs_.end(), continues);
+  const auto candidates_end = spans_streams && !runs_.empty() ? std::next(runs_.rbegin()) : runs_.rend();
+  auto run = std::find_if(runs_.rbegin(), candidates_end, is_of_stream);
+  const bool has_run = run != candidates_end;
   std::vector<MissedEvents> evicted;
-  if (run == runs_.end()) {
-    if (spans_streams && runs_.size() >= runs_max) {
+  if (!has_run || run->first.gap_reason != events.gap_reason ||
+      run->part(events.range).number != events.number) {
+    if ((spans_streams || has_run) && runs_.size() >= runs_max) {
       runs_.front().append_to(evicted);
       runs_.pop_front();
     }
     runs_.push_back({events, {}});
-    run = std::prev(runs_.end());
+    run = runs_.rbegin();
   }
   if (!run->missed.add(events.range)) evicted.push_back(events);
   return evicted;

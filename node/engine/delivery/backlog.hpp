@@ -9,6 +9,7 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ struct MissedEvents {
   StreamKey stream;
   SeqRange range;
   std::uint64_t number = 0;  // of the first event in a total order; 0: there is none
+  // The core has already reported them as a gap, which waits for the earlier events.
+  std::optional<Gap::Reason> gap_reason{};
 
   [[nodiscard]] Gap as_gap(Gap::Reason reason) const;
 };
@@ -47,7 +50,8 @@ class Backlog {
   [[nodiscard]] std::vector<MissedEvents> take(TopicTag topic);
 
  private:
-  // A run takes about 150 bytes. An order that spans streams needs one for each change of the stream.
+  // A run takes about 150 bytes. An order that spans streams needs one for each change of the stream, and any
+  // order needs two for a gap.
   static constexpr std::size_t runs_max = 16'384;
 
   struct Run {

@@ -4,6 +4,16 @@
 #include <algorithm>
 
 namespace boato {
+namespace {
+
+MissedEvents events_of(const FeedTopic& from, const std::shared_ptr<const std::string>& name,
+                       const Gap& gap) {
+  MissedEvents events{from, name, {}, {Seq{gap.first}, Seq{gap.last}}, gap.stream ? 0 : gap.first};
+  if (gap.stream) events.stream = {gap.stream->publisher, Incarnation{gap.stream->incarnation}};
+  return events;
+}
+
+}  // namespace
 
 void Feed::deliver(const FeedTopic& from, SharedBatch* batch, std::uint32_t index, std::uint32_t count) {
   received = true;
@@ -114,6 +124,7 @@ void Feed::miss(const MissedEvents& events) {
 }
 
 void Feed::lose(const MissedEvents& events) {
+  if (events.gap_reason) return subscription_->tell(events.as_gap(*events.gap_reason));
   drops_.add(DropReason::subscription_full, *events.name, events.stream.publisher, events.range.count());
   subscription_->tell(events.as_gap(Gap::Reason::overflow));
 }
@@ -122,7 +133,7 @@ bool Feed::refill(const Find& find) {
   if (backlog_.empty() || !subscription_->begin_refill()) return false;
   for (;;) {
     MissedEvents due = backlog_.front();
-    SharedBatch* batch = find(due.topic.tag, due.stream, due.range);
+    SharedBatch* batch = due.gap_reason ? nullptr : find(due.topic.tag, due.stream, due.range);
     const std::uint64_t first = due.range.first.raw();
     const std::uint64_t held = batch ? std::max(batch->first, first) : due.range.last.raw() + 1;
     std::uint32_t done = 0, count = 0;
@@ -165,11 +176,19 @@ bool Feed::recover(const FeedTopic& from, const std::shared_ptr<const std::strin
     return false;
   const bool may_be_stored = gap.reason == Gap::Reason::lost || gap.reason == Gap::Reason::overflow;
   if (!may_be_stored && !replays_.contains(from.tag) && !backlog_.has(from.tag)) return false;
-  MissedEvents events{from, name, {}, {Seq{gap.first}, Seq{gap.last}}, gap.stream ? 0 : gap.first};
-  if (gap.stream) events.stream = {gap.stream->publisher, Incarnation{gap.stream->incarnation}};
+  const MissedEvents events = events_of(from, name, gap);
   begin_lag(events);
   begin_replay(events).add(events);
   return true;
+}
+
+// recover() orders the gaps of a disk topic. A gap of unknown size has no place among the events.
+void Feed::tell_in_order(const FeedTopic& from, const std::shared_ptr<const std::string>& name,
+                         const Gap& gap) {
+  if (from.on_disk || gap.between || !backlog_.has(from.tag)) return tell(gap);
+  MissedEvents events = events_of(from, name, gap);
+  events.gap_reason = gap.reason;
+  miss(events);
 }
 
 void Feed::deliver_replayed(TopicTag tag, SharedBatch* batch, std::uint32_t index, std::uint32_t count) {

@@ -89,6 +89,9 @@ class Feed {
   // A gap of the core's live delivery. True: the feed asks the log for these events instead.
   bool recover(const FeedTopic& from, const std::shared_ptr<const std::string>& name, const Gap& gap);
 
+  // Another gap of the core. While the feed lags, the gap waits behind the events that precede it.
+  void tell_in_order(const FeedTopic& from, const std::shared_ptr<const std::string>& name, const Gap& gap);
+
   // What the feed reads from the logs. ReplayReaders provides the readers.
   [[nodiscard]] std::map<TopicTag, LogReplay>& replays() { return replays_; }
   [[nodiscard]] bool replays_with(TopicTag tag, ReaderId id) const {

@@ -246,7 +246,8 @@ void Dispatcher::pass_gap(const Route& route, Feed& feed, const FeedTopic& from,
     if (feed.predicate()) common_.home->count_filtered(gap.last - gap.first + 1);
     if (feed.pass_over(gap)) mark_for_wake(feed);
   } else if (!is_provisional) {
-    notify(feed, gap);
+    feed.tell_in_order(from, route.name, gap);
+    mark_for_wake(feed);
   }
 }
 
