@@ -242,6 +242,19 @@ TEST(Subscriptions, WhatLeftTheCacheOfALaggingOneIsAGap) {
   EXPECT_EQ(heard.events(0).size() + missing(gaps), count);  // each number once: an event, or in a gap
 }
 
+TEST(Subscriptions, AnAssignmentEndsWhatItReplaces) {
+  Peer peer = started(), other = started();
+  auto replaced = peer.subscribe("t", {});
+  auto kept = peer.subscribe("u", {});
+  ASSERT_TRUE(replaced && kept);
+  Topic topic = opened(peer, "t");
+  *replaced = std::move(*kept);
+  EXPECT_EQ(code(kept->poll(Duration{})), Errc::closed);
+
+  peer = std::move(other);
+  EXPECT_EQ(code(topic.publish(bytes("late"))), Errc::closed);
+}
+
 TEST(Subscriptions, DropOldestStatesWhatItDropped) {
   constexpr std::size_t count = 2000;
   Peer a = started();

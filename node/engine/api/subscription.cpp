@@ -22,7 +22,8 @@ SubscriptionState& SubscriptionAccess::state(const Subscription& subscription) {
 Subscription::Subscription(Subscription&&) noexcept = default;
 
 Subscription& Subscription::operator=(Subscription&& other) noexcept {
-  std::swap(state_, other.state_);
+  Subscription replaced{std::move(other)};
+  std::swap(state_, replaced.state_);
   return *this;
 }
 

@@ -83,7 +83,8 @@ Peer::Peer(std::unique_ptr<PeerImpl> impl) : impl_{std::move(impl)} {}
 Peer::Peer(Peer&&) noexcept = default;
 
 Peer& Peer::operator=(Peer&& other) noexcept {
-  std::swap(impl_, other.impl_);
+  Peer replaced{std::move(other)};
+  std::swap(impl_, replaced.impl_);
   return *this;
 }
 
