@@ -35,7 +35,9 @@ Result<void> compare_with_storage_nodes(Engine& engine, Time since) {
   std::vector<PeerId> nodes, absent;
   for (const auto& [id, node] : core.nodes().all())
     if (node.is_storage_node() && (id == core.self().id || !core.access().denied(id))) nodes.push_back(id);
-  if (nodes.empty()) return compare_with_neighbour(engine, since);
+  // A node that has just started may be the only storage node, and is not in its own register yet.
+  if (nodes.empty())
+    return is_register_complete(core) ? compare_with_neighbour(engine, since) : catalog_incomplete();
   std::size_t compared = 0;
   for (const PeerId& id : nodes) {
     if (id == core.self().id || core.has_catalog_of(engine.now(), id, since))
@@ -88,6 +90,12 @@ ApiCall<void> subject_call(PeerCommon& peer, PeerId subject) {
 }
 
 }  // namespace
+
+bool is_register_complete(const PeerCore& core) {
+  const NodeEntry* own = core.nodes().find(core.self().id);
+  return core.knows_nodes() &&
+         (core.self().role == NodeRole::program || (own && own->incarnation >= core.self().incarnation));
+}
 
 Result<void> await_rules_of(const Peer& peer, const PeerId& subject) {
   PeerCommon& common = *PeerAccess::impl(peer).common;

@@ -6,6 +6,11 @@
 
 namespace boato {
 
+class PeerCore;
+
+// Loop thread. The peer has the register of nodes, and a node has its own record in it.
+[[nodiscard]] bool is_register_complete(const PeerCore& core);
+
 // For a backup or a restore. A majority of the storage nodes creates each topic with replicas, so the call
 // compares with at least half of them. Errors: no_quorum, timeout, closed.
 [[nodiscard]] Result<void> await_whole_catalog(const Peer& peer);

@@ -99,14 +99,9 @@ Result<PeerId> node_named(Engine& engine, const std::string& name) {
   return Error{Errc::no_such, "there is no node " + name + ": see 'boato nodes'"};
 }
 
-// Waits for the register and for this node's own record in it.
 Async<> await_register(PeerCommon& peer, Time deadline) {
   const PeerCore& core = peer.engine->core();
-  const auto is_complete = [&] {
-    const NodeEntry* own = core.nodes().find(core.self().id);
-    return core.knows_nodes() &&
-           (core.self().role == NodeRole::program || (own && own->incarnation >= core.self().incarnation));
-  };
+  const auto is_complete = [&] { return is_register_complete(core); };
   if (!is_complete()) co_await peer.engine->calls().until(is_complete, deadline);
 }
 
