@@ -26,6 +26,7 @@ NEAREST_TESTS = {
     r"node/(c|server|format)/|tools/python/|include/boato/.*\.h$": r"cli\.(embed|languages)",
     r"node/(server|format)/": r"cli\.(frames|status)",
     r"node/(cli|commands|config|util)/|node/main": r"cli\.(usage|readme|setup|terminal)",
+    r"docs/(reference/cpp|guide/embedding)|include/boato/": r"cli\.cpp_reference",
     r"node/health/": r"cli\.problems",
     r"node/host/backup/": r"cli\.backup",
     r"node/(http|page)/": r"cli\.(http_api|page)",
