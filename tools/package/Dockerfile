@@ -2,7 +2,7 @@
 # From the top folder: docker build -f tools/package/Dockerfile -t boato .
 FROM debian:12 AS build
 COPY . /source
-RUN rm -rf /source/build && /source/tools/package/build /packages
+RUN rm -rf /source/build && /source/tools/package/build --native /packages
 
 FROM debian:12-slim
 COPY --from=build /packages/*.deb /tmp/

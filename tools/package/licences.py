@@ -13,24 +13,26 @@ boato comes with the following libraries, as built by Debian. The shared librari
 names and search paths, and you may replace them with your own builds.
 The texts that the notices place in {COMMON} are at the end of this file.
 """
+HOST = Path("/")
 
 
-def query(*words: str) -> str:
-    return subprocess.run(["dpkg-query", *words], capture_output=True, text=True, check=True).stdout
+def query(root: Path, *words: str) -> str:
+    return subprocess.run(["dpkg-query", f"--admindir={root}/var/lib/dpkg", *words],
+                          capture_output=True, text=True, check=True).stdout
 
 
-def package_of(library: Path) -> str:
-    return query("--search", f"*/{library.parent.name}/{library.resolve().name}").split(":")[0]
+def package_of(library: Path, root: Path) -> str:
+    return query(root, "--search", f"*/{library.parent.name}/{library.resolve().name}").split(":")[0]
 
 
-def notice_of(package: str) -> str:
+def notice_of(package: str, root: Path) -> str:
     # Boost's package only depends on the one that has the code.
-    origin = package_of(Path("/usr/include/boost/version.hpp")) if package == "libboost-dev" else package
-    source, version = query("--show", "--showformat=${source:Package} ${source:Version} ", origin).split()[:2]
+    origin = package_of(Path("/usr/include/boost/version.hpp"), root) if package == "libboost-dev" else package
+    source, version = query(root, "--show", "--showformat=${source:Package} ${source:Version} ", origin).split()[:2]
     return (f"==== {package}\n"
             f"Source code: https://snapshot.debian.org/package/{quote(source)}/{quote(version)}/\n"
             f"or, on Debian: apt-get source {source}={version}\n\n"
-            + Path(f"/usr/share/doc/{package}/copyright").read_text())
+            + (root / f"usr/share/doc/{package}/copyright").read_text())
 
 
 def cited_texts(notices: str) -> list[Path]:
@@ -43,7 +45,9 @@ def cited_texts(notices: str) -> list[Path]:
     return sorted(texts)
 
 
-def licences_of(packages: Iterable[str]) -> str:
-    notices = "\n".join(map(notice_of, sorted(set(packages))))
+def licences_of(libraries: Iterable[Path], root: Path, compiled_in: Iterable[str]) -> str:
+    """The libraries belong to the system at `root`. The other packages have the same source on every architecture."""
+    roots = {**dict.fromkeys(compiled_in, HOST), **{package_of(library, root): root for library in libraries}}
+    notices = "\n".join(notice_of(package, roots[package]) for package in sorted(roots))
     texts = [f"==== {text}\n\n{text.read_text()}" for text in cited_texts(notices)]
     return "\n".join([INTRODUCTION, notices, *texts])
