@@ -16,6 +16,7 @@ class LaggingFeed : public testing::TestWithParam<Order> {
     toy_crypto().sign_keypair(Key32{}, publisher_, secret_);
     state_->set_owner({[] {}, [] {}, [] {}, {}, {}});
   }
+  void TearDown() override { home_->collect(); }
 
   void deliver(std::uint64_t seq) {
     SharedBatch* batch = lend(seq);
@@ -77,7 +78,8 @@ TEST_P(LaggingFeed, AGapKeepsItsPlaceAndItsReason) {
               testing::ElementsAre("1", "2", "3", "lost 4-5", "expired 6-6", "7", "lost 8-8", "9"));
 }
 
-INSTANTIATE_TEST_SUITE_P(Orders, LaggingFeed, testing::Values(Order::fifo, Order::total));
+INSTANTIATE_TEST_SUITE_P(Orders, LaggingFeed, testing::Values(Order::fifo, Order::total),
+                         [](const auto& order) { return std::string{to_string(order.param)}; });
 
 }  // namespace
 }  // namespace boato
