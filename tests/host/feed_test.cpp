@@ -79,7 +79,7 @@ TEST_P(LaggingFeed, AGapKeepsItsPlaceAndItsReason) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Orders, LaggingFeed, testing::Values(Order::fifo, Order::total),
-                         [](const auto& order) { return std::string{to_string(order.param)}; });
+                         [](const auto& order) { return order.param == Order::fifo ? "fifo" : "total"; });
 
 }  // namespace
 }  // namespace boato
