@@ -201,8 +201,8 @@ void Publisher::unknown(const std::optional<EventId>& accepted, const std::optio
     item["topic"] = pub_.topic;
     return report_.out.line(to_line(item));
   }
-  const std::string why = cause ? " (" + printable(cause->detail) + ")" : "";
-  write_all(STDERR_FILENO, "unknown " + (event.empty() ? std::string{"-"} : event) + why + '\n');
+  const std::string why = cause ? printable(cause->detail) : detail;
+  write_all(STDERR_FILENO, "unknown " + (event.empty() ? std::string{"-"} : event) + " (" + why + ")\n");
 }
 
 void Publisher::on_time(ClientTime now) {

@@ -28,7 +28,7 @@ class Register(FleetTest):
         self.send(a, "ledger", ["one"])
         d = self.lab.node("d", join=a, disk=True)
         await_admission([*nodes, d])
-        self.need_exit(a.run("nodes", "forget", "c"), 4, "c is up")
+        self.need_exit(a.run("nodes", "forget", "c"), 4, "c is up", "on its host")
         self.need_exit(a.run("nodes", "forget", "nobody"), 5, "nobody")
         c.kill()
         self.assertIn("c", replicas(b, "ledger"))

@@ -108,6 +108,11 @@ class Guests(LabTest):
         self.assertEqual(result.objects()[0]["t"], "unknown")
         self.assertIn("limits.streams_max", result.objects()[0]["detail"])
 
+    def test_a_guest_says_why_an_outcome_is_unknown(self):
+        self.start_node()
+        result = self.lab.run("pub", "nobody", "x", "--join", self.node.address, "-W", "1ms")
+        self.need_exit(result, 6, "unknown", "within 1")
+
     def test_a_guest_waits_for_subscribers(self):
         self.start_node()
         subscriber = self.subscribe()

@@ -141,7 +141,7 @@ ApiCall<NodeInfo> forget_node_call(PeerCommon& peer, std::string name) {
   const NodeEntry* node = engine.core().nodes().find(*id);
   NodeInfo info = node ? describe_node(engine.core(), *node) : NodeInfo{};
   if (!engine.core().forget_node(engine.now(), *id))
-    co_return Error{Errc::conflict, name + " is up: run 'boato leave' on its engine, or stop it first"};
+    co_return Error{Errc::conflict, name + " is up: run 'boato leave' on its host, or stop it first"};
   info.state = NodeInfo::State::left;
   const auto stored = co_await store_catalog(peer);
   if (!stored) co_return stored.error();
