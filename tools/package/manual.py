@@ -11,12 +11,13 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+PREDICATES = ROOT / "overlay/interest/README.md"
 EXAMPLES = ("alerts.yml", "boato.toml", "compose.yaml", "grafana.json", "kubernetes.yaml")
 
 
 def installed_path(source: Path, prefix: Path) -> Path | None:
     name = source.relative_to(ROOT)
-    if name.parts[0] in ("README.md", "docs"):
+    if name.parts[0] in ("README.md", "docs") or source == PREDICATES:
         return prefix / "share/doc/boato" / name
     if name.parent == Path("tools/package") and name.name in EXAMPLES:
         return prefix / "share/doc/boato/examples" / name.name
@@ -33,7 +34,7 @@ def with_installed_links(page: Path, copy: Path, prefix: Path) -> str:
 
 def main(prefix: Path) -> None:
     examples = [ROOT / "tools/package" / name for name in EXAMPLES]
-    for source in [ROOT / "README.md", *(ROOT / "docs").rglob("*.*"), *examples]:
+    for source in [ROOT / "README.md", PREDICATES, *(ROOT / "docs").rglob("*.*"), *examples]:
         if copy := installed_path(source, prefix):
             copy.parent.mkdir(parents=True, exist_ok=True)
             if source.suffix == ".md":
