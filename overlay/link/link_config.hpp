@@ -50,7 +50,7 @@ struct LinkSetup {
   SlabPool* slabs = nullptr;
   KnockFilter* knocks = nullptr;  // may be null: then replayed knocks cost us a DH each
   // A link with the holder of a ticket proves no network key. The core then judges the holder.
-  enum class Keyless : std::uint8_t { never, accepted, always } keyless = Keyless::never;
+  enum class Keyless : std::uint8_t { refused, accepted, always } keyless = Keyless::refused;
   Bytes keyless_record{};  // if it is not empty, it replaces peer_record on such a link
   Bytes ticket{};          // presented on such a link; it shares peer_record_bytes_max with the record
 };

@@ -91,7 +91,7 @@ LinkId RelayedLinks::add(Time now, LegId leg, const wire::Path& path, Link::Role
       role == Link::Role::initiator && context_.holds_ticket && context_.holds_ticket(end.peer);
   setup.keyless = self.holds_ticket || dials_holder ? LinkSetup::Keyless::always
                   : context_.holds_ticket           ? LinkSetup::Keyless::accepted
-                                                    : LinkSetup::Keyless::never;
+                                                    : LinkSetup::Keyless::refused;
   if (context_.holds_ticket && anonymous_record_.empty()) anonymous_record_ = sign_anonymous_record(self);
   setup.keyless_record = anonymous_record_;
   end.link = std::make_unique<Link>(setup, role, next_secret(), now, end.peer);

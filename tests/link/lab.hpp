@@ -85,7 +85,7 @@ struct Peer {
   std::optional<Key32> network_key, previous_key;
   LinkLimits limits;
   std::uint64_t more_features = 0;
-  LinkSetup::Keyless keyless = LinkSetup::Keyless::never;
+  LinkSetup::Keyless keyless = LinkSetup::Keyless::refused;
   Buffer keyless_record, ticket;
 };
 

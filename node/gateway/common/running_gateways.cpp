@@ -23,7 +23,7 @@ void RunningGateways::on_write(const PeerId& writer) {
 
 void RunningGateways::on_second() {
   constexpr int listed_within_seconds = 5;
-  for (auto& [gateway, entry] : unlisted_) ++entry.seconds;
+  for (auto& entry : unlisted_) ++entry.second.seconds;
   std::erase_if(unlisted_, [](const auto& entry) { return entry.second.seconds > listed_within_seconds; });
 }
 

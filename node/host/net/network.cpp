@@ -114,7 +114,7 @@ void Network::make_link(Time now, Connection& c, Link::Role role, std::optional<
   // A handshake that times out has wasted the resource that is scarce.
   const Duration usual = setup_.limits.handshake_within;
   if (parts_.core->links().is_congested()) setup_.limits.handshake_within *= 3;
-  setup_.keyless = c.accepts_ticket ? LinkSetup::Keyless::accepted : LinkSetup::Keyless::never;
+  setup_.keyless = c.accepts_ticket ? LinkSetup::Keyless::accepted : LinkSetup::Keyless::refused;
   setup_.keyless_record = record_.anonymous();
   c.link = std::make_unique<Link>(setup_, role, parts_.entropy(), now, expected);
   setup_.limits.handshake_within = usual;
