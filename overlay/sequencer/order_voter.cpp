@@ -120,6 +120,11 @@ void OrderVoter::ask_for_leader(Time now, Effects& fx) {
   slots_.broadcast(status_.message(wire::OrderWish::state, log_.tail()), fx);
 }
 
+void OrderVoter::ask_for_commit_if_removed(const PeerId& peer, Effects& fx) const {
+  if (const auto slot = slots_.find(peer); slot && !slots_.is_voter())
+    slots_.send(*slot, status_.message(wire::OrderWish::entries, log_.committed()), fx);
+}
+
 void OrderVoter::limit_starts(bool is_limited) {
   if (log_.limits_starts() == is_limited) return;
   log_.limit_starts(is_limited);

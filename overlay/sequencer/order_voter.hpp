@@ -107,6 +107,8 @@ class OrderVoter {
   }
   // The committed configuration names this incarnation. A voter that has lost its state must wait for that.
   [[nodiscard]] bool has_committed_slot() const { return slots_.has_committed_slot(); }
+  // The topic has had a log on disk, and no committed configuration in this copy names this incarnation.
+  [[nodiscard]] bool has_lost_slot() const { return !context_.may_create_log && !has_committed_slot(); }
   // The log is older than the recovery from which configuration `number` descends. Only the survivor's log
   // continues, so any other voter must discard such a log.
   [[nodiscard]] bool predates(std::uint64_t number) const { return slots_.predates(number); }
@@ -134,6 +136,9 @@ class OrderVoter {
   void on_link_down(Time, const PeerId& peer) { status_.on_link_down(peer); }
   // A voter that starts after its links has missed the status that the others send over a new link.
   void ask_for_leader(Time now, Effects& fx);
+  // A new log may begin without this voter. Its voters then send it nothing, and it holds no election that
+  // would tell it what they have committed. So it must ask `peer`, which is one of them.
+  void ask_for_commit_if_removed(const PeerId& peer, Effects& fx) const;
   void on(Time now, const LinkInfo& from, const wire::Order& message, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::OrderSnapshot& message, Effects& fx);
   void on(Time now, const LinkInfo& from, const wire::Ordered& message, Effects& fx);

@@ -88,6 +88,7 @@ void Reconfigurator::propose_voters(Time now, TopicState& topic, const LinkInfo&
   const Replication& r = *topic.replication;
   if (const Seats* committed = voter->configuration(); committed && committed->number == message.number)
     return r.succession->testify(from, message, committed->peers(), committed->generation, peer_.fx);
+  voter->ask_for_commit_if_removed(from.peer, peer_.fx);
   if (message.number != wire::next_configuration(r.number) || !r.set.has(from.peer) ||
       r.succession->drops_one(*proposed, from.peer))
     return;

@@ -34,6 +34,8 @@ std::uint64_t unlisted_log_end(const TopicState& channel) {
   if (const auto seats = log.seats(log.whole());
       !seats.empty() && seats.back().seats.number > channel.replication->number)
     return UINT64_MAX;
+  // A voter that has lost its disk may lack numbers that it acknowledged, until the others give it a slot.
+  if (voter->has_lost_slot()) return UINT64_MAX;
   const auto last_number = [&](std::uint64_t lsn) {
     return log.number_at(std::max(lsn, log.base()) + 1) - 1;
   };
