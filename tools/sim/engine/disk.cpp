@@ -24,9 +24,11 @@ bool Disk::append(const AppendBatch& op) {
   const Seq last{op.first.raw() + op.count - 1};
   if (last <= stream.floor) return true;
   const Bytes bytes = op.bytes.bytes();
-  const auto [at, fresh] = stream.batches.try_emplace(
-      op.first, Batch{last, {bytes.begin(), bytes.end()}, topic.arrived.size() + 1});
-  if (!fresh) return std::ranges::equal(at->second.bytes, bytes);
+  // Like the real store, the disk takes no event twice, and so refuses a part of a batch that it holds.
+  if (auto at = stream.batches.upper_bound(last);
+      at != stream.batches.begin() && (--at)->second.last >= op.first)
+    return std::ranges::equal(at->second.bytes, bytes);
+  stream.batches.emplace(op.first, Batch{last, {bytes.begin(), bytes.end()}, topic.arrived.size() + 1});
   topic.arrived.push_back({key, op.first, clock_});
   topic.events += op.count;
   return true;
