@@ -96,7 +96,7 @@ test("a frozen peer catches up after its parent has dropped it", async (t) => {
   const isMember = async () =>
     (await lab.command("peers", "--topic", "log", "--json").succeeds()).out.includes(reader.lines[0]);
   assert.ok(await isMember());
-  reader.child.kill("SIGSTOP");
+  await reader.freeze();
   let count = 0;
   await until(async () => {
     await topic.publish(String(count++), patient);
@@ -130,7 +130,7 @@ test("close() reports events that nobody has", async (t) => {
   const [first, second] = [await refused.topic("log", log), await cut.topic("log", log)];
   await first.send("a", { expect: 7 });
   await assert.rejects(refused.close(patient), { code: "expect_failed" });
-  node.child.kill("SIGSTOP");
+  await node.freeze();
   await second.send("b");
   await assert.rejects(cut.close({ timeout: 0.1 }), { code: "timeout", message: /1 accepted events/ });
 });
@@ -154,7 +154,7 @@ test("group() and respond() keep to their timeout", async (t) => {
   const lab = new Lab(t);
   const node = await lab.node();
   const peer = await lab.peer({ join: node.url });
-  node.child.kill("SIGSTOP");
+  await node.freeze();
   // The engine's own limits are 5 s and 25 s.
   const brief = () => ({ timeout: 0.05, signal: AbortSignal.timeout(2000) });
   await assert.rejects(peer.group("room", { create: true, ...brief() }), boato.Timeout);

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import { mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import net from "node:net";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -46,6 +46,20 @@ class Process {
     this.child.stderr.on("data", (data) => (this.err += data));
     this.child.stdin.on("error", () => {}); // The exit code tells why it has not read its input.
     this.ended = once(this.child, "close").then(([code]) => code);
+  }
+
+  /** Stops the process. On a busy machine, its threads may run on for a while after the signal. */
+  async freeze() {
+    const tasks = `/proc/${this.child.pid}/task`;
+    const isStopped = (thread) => {
+      try {
+        return /^State:\tT/m.test(readFileSync(join(tasks, thread, "status"), "utf8"));
+      } catch {
+        return false; // The thread has ended, so the next listing omits it.
+      }
+    };
+    this.child.kill("SIGSTOP");
+    await until(() => readdirSync(tasks).every(isStopped), "the process to stop");
   }
 
   get lines() {

@@ -227,7 +227,7 @@ test("a holder that does not read costs a node bounded memory, and catches up", 
     console.log("ready");
     for (let i = 0; i < 40; ++i) console.log((await events.get({timeout: 60})).seq);`);
   await reader.prints("ready");
-  reader.child.kill("SIGSTOP");
+  await reader.freeze();
   const publisher = lab.command("pub", "chat/log", "--lines");
   publisher.child.stdin.end(`${"x".repeat(100_000)}\n`.repeat(40));
   await publisher.succeeds();
