@@ -4,7 +4,7 @@
 // Two rules apply to their code:
 // - A reference parameter must outlive the coroutine. A coroutine that is given to a loop takes values.
 // - `co_await` is a statement, an initializer, an assigned value or the operand of `co_return`. Its operand
-//   builds no aggregate and no lambda with captures by value, because GCC 12 destroys these twice.
+//   is no `?:`, and builds no aggregate or lambda with captures by value: GCC 12 destroys these twice.
 #pragma once
 
 #include <coroutine>

@@ -134,8 +134,10 @@ Async<> EventSubscriber::poll() {
       co_return stage_.violation("resume", wanted_.label + " ends: " + items.error().detail);
     if (!items) {
       const auto stored = co_await source.commit_ahead();
-      if (!stored) stage_.log(process_, wanted_.label + " cannot commit: " + stored.error().detail);
-      if (!stored) co_await (stage_.is_working() ? rest() : sleep(std::chrono::seconds{1}));
+      if (stored) continue;
+      stage_.log(process_, wanted_.label + " cannot commit: " + stored.error().detail);
+      auto pause = stage_.is_working() ? rest() : sleep(std::chrono::seconds{1});
+      co_await pause;
       continue;
     }
     for (const Item& item : *items) oracle_.on_item(*reading_, item);
