@@ -205,6 +205,8 @@ void PeerCore::on_read(Time now, const ReadWish& wish, const ReadAnswer& answer)
 void PeerCore::leave(Time now) {
   const Step core = step(now);
   core->peer.leaving = true;
+  // A peer without links has no other effect that would flush the deferred writes.
+  core->storage.disk_journal().end_deferral();
   core->peer.casts.tell_all(core->peer.fx);
   core->manager.leave_all(now);
   core->peer.membership.leave(now, core->peer.fx);

@@ -46,5 +46,23 @@ TEST_F(OrderedWrites, AReaderJustAfterAWriteNeedsNoSecondRequest) {
   EXPECT_LT(site.now() - called, PastConfig{}.again_after / 2);
 }
 
+TEST_F(OrderedWrites, ANodeWithoutLinksStoresItsLastNumbersWhenItStops) {
+  publish(topic, "second");
+  site.pass(milliseconds{50});
+  for (const std::uint32_t other : {device, 0U, 1U}) site.crash(other);
+  site.pass(milliseconds{60});
+  ASSERT_THAT(site.core(2).links().all(), IsEmpty());
+
+  site.peer(2).engine->begin_close(seconds{10});
+  ASSERT_TRUE(site.await([&] { return site.peer(2).engine->has_closed(); }));
+  site.pass(milliseconds{20});  // for the disk
+  site.crash(2);
+  site.lifecycle().start(2);
+
+  const Heard& heard = subscribe(2, "log", {.from = Start::beginning()});
+  site.pass(seconds{30});
+  EXPECT_THAT(heard.events, ElementsAre("first", "second"));
+}
+
 }  // namespace
 }  // namespace boato::sim
