@@ -72,6 +72,41 @@ TEST_P(TwoStops, LeaveNoHandOverUnfinishedIfOneIsOfASpareNode) {
   EXPECT_THAT(unfinished, ElementsAre(IsEmpty(), IsEmpty()));
 }
 
+// The third replica has a data folder and has said no farewell, so nothing proves that it has ended.
+class AbsentReplica : public TrueAnswers {
+ protected:
+  void SetUp() override {
+    publish(open(0, "t", Contract{.order = Order::total}), "before");
+    for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+  }
+  bool can_publish() {
+    const auto topic = open(0, "t");
+    return topic && site.receipt(TopicAccess::publish(*topic, bytes("after"), {}));
+  }
+  [[nodiscard]] std::uint64_t configuration() { return site.core(0).directory().find("t")->configuration(); }
+
+  const Duration replace_after = CoreConfig{}.replication.succession.replace_after;
+};
+
+TEST_F(AbsentReplica, IsGivenUpByAMajorityThatHasLostItsLogInMemory) {
+  site.lifecycle().start(0);
+  site.lifecycle().start(1);
+
+  site.pass(replace_after / 2);
+  EXPECT_FALSE(wire::is_recovery(configuration()));
+  site.pass(replace_after);
+
+  EXPECT_TRUE(can_publish());
+}
+
+TEST_F(AbsentReplica, IsNotGivenUpByAMinority) {
+  site.lifecycle().start(0);
+
+  site.pass(2 * replace_after);
+
+  EXPECT_FALSE(wire::is_recovery(configuration()));
+}
+
 TEST_F(TrueAnswers, ALeafThatRestartsAtOnceLeavesTheTopicsOfItsLastRun) {
   const std::uint32_t leaf = site.add_device(true);
   const std::uint32_t parent = site.parent_of(leaf);

@@ -78,20 +78,23 @@ void review_lost_replicas(Time now, PeerContext& peer, TopicState& topic, const 
   Replication& r = *topic.replication;
   const TopicRecord* record = peer.directory.find(topic.tag);
   if (!record || record->configuration() != r.number || peer.leaving) return;
-  std::vector<PeerId> lost;
+  std::vector<PeerId> lost, overdue;
   std::optional<PeerId> survivor;  // the first reachable replica
+  std::size_t reachable = 0;
   for (const PeerId& replica : r.set.voters()) {
     if (replica == peer.self.id || peer.links.find(replica)) {
       if (!survivor) survivor = replica;
+      ++reachable;
     } else if (seems_lost(now, peer, topic, *record, replica)) {
-      // A replacement needs a majority of the replicas. The recovery below needs none, so it needs proof.
+      // A majority of the replicas may give up an overdue one. A minority needs proof that it has ended.
+      overdue.push_back(replica);
       if (peer.nodes.is_gone(replica) || !may_return(peer, replica)) lost.push_back(replica);
       if (r.succession) r.succession->on_gone(now, replica);
     }
   }
   // A disk may return, so only an operator recovers a disk topic.
   if (topic.on_disk() || !peer.bootstrapped()) return;
-  std::vector<PeerId> absent = with_lost_newcomers(lost, peer, topic);
+  std::vector<PeerId> absent = with_lost_newcomers(reachable >= r.set.quorum() ? overdue : lost, peer, topic);
   add_departed_voters(now, peer, topic, *record, absent);
   if (!absent.empty() && topic.voter() && r.set.has(peer.self.id) && topic.voter()->is_deadlocked(absent)) {
     survivor = peer.self.id;
