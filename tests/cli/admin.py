@@ -37,11 +37,13 @@ class Update(Cluster):
 
         self.assertEqual((updated["retain_count"], updated["retain_bytes"]), (2, 0))
         until(lambda: a.history("t") == ["3", "4"], "the replica applies the limit")
+        self.need_exit(a.run("topic", "update", "none", "--replicas", "3"), 5, "no topic")
         b.stop()
         a.restart()
         self.assertEqual(a.info("t")["contract"], updated)
         self.need_exit(a.run("topic", "update", "t"), 2, "--retain or --replicas")
-        self.need_exit(a.run("topic", "update", "none", "--replicas", "3"), 5, "no topic")
+        # While a was down, b could have run and created the topic.
+        self.need_exit(a.run("topic", "update", "none", "--replicas", "3"), 3, "cut off")
 
     def test_the_replica_set_grows_and_shrinks(self):
         a, b, c = self.lab.cluster()
