@@ -89,19 +89,26 @@ class Failures(unittest.TestCase):
                         return app.send_task("celery_tasks.note", [number], ignore_result=True)
                 until(attempt, "the task is confirmed")
                 sent.add(number)
-        for index, node in enumerate(cluster.nodes):
+
+        def noted():
+            with contextlib.suppress(FileNotFoundError), open(cluster.path("notes")) as file:
+                return set(map(int, file))
+            return set()
+
+        def keep_worker_busy():
+            """Celery 5.2 overlooks a close in the first 100 ms of a consumer, so this waits for a new task to run."""
+            first = len(sent)
             send_some()
+            until(lambda: max(noted(), default=-1) >= first, "the worker runs a new task")
+        for index, node in enumerate(cluster.nodes):
+            keep_worker_busy()
             self.assertEqual(node.stop(), 0)
             send_some()
             cluster.restart(index)
-        send_some()
+        keep_worker_busy()
         cluster.nodes[0].kill()
         send_some()
-
-        def done():
-            with contextlib.suppress(FileNotFoundError), open(cluster.path("notes")) as file:
-                return sent <= set(map(int, file))
-        until(done, "every task has run")
+        until(lambda: sent <= noted(), "every task has run")
 
 
 if __name__ == "__main__":
