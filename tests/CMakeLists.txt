@@ -176,6 +176,7 @@ if(BOATO_BUILD_TESTS)
     sim/measures_test.cpp
     sim/new_names_test.cpp
     sim/ordered_writes_test.cpp
+    sim/idle_links_test.cpp
     sim/prompt_receipts_test.cpp
     sim/reachability_test.cpp
     sim/scenario_test.cpp

@@ -11,6 +11,7 @@
 #include "overlay/roster/roster_machine.hpp"
 #include "overlay/sequencer/order_voter.hpp"
 #include "overlay/wire/batch_chain.hpp"
+#include "overlay/wire/direct_message.hpp"
 #include "overlay/wire/directory_messages.hpp"
 #include "overlay/wire/membership_messages.hpp"
 #include "overlay/wire/roster_messages.hpp"
@@ -24,12 +25,21 @@
 namespace boato {
 namespace {
 
+// The ends of every new link compare their lists of devices, so these messages show no use of the link.
+bool is_device_message(Bytes frame) {
+  wire::Direct direct;
+  Bytes body;
+  return wire::decode(frame, direct, &body) &&
+         direct.service == static_cast<std::uint8_t>(wire::Service::devices);
+}
+
 // Frames that carry, acknowledge or request events.
-bool is_event_traffic(wire::Kind kind) {
+bool is_event_traffic(wire::Kind kind, Bytes frame) {
+  if (kind == wire::Kind::direct) return !is_device_message(frame);
   return kind == wire::Kind::cast || kind == wire::Kind::taken || kind == wire::Kind::taken_runs ||
          kind == wire::Kind::pull || kind == wire::Kind::repair || kind == wire::Kind::cast_to ||
-         kind == wire::Kind::past_read || kind == wire::Kind::past_give || kind == wire::Kind::direct ||
-         kind == wire::Kind::numbers_ask || kind == wire::Kind::numbers;
+         kind == wire::Kind::past_read || kind == wire::Kind::past_give || kind == wire::Kind::numbers_ask ||
+         kind == wire::Kind::numbers;
 }
 
 // Repair would fetch the event too. It leaves alone the streams that no member advertises.
@@ -78,7 +88,7 @@ bool FrameRouter::on_frame(Time now, LinkId id, const Frame& frame) {
     peer_.reject_malformed(*link);
     return true;
   }
-  if (is_event_traffic(kind)) {
+  if (is_event_traffic(kind, frame.bytes)) {
     peer_.membership.on_work(now, *link);
     link->last_work = now;
   }
