@@ -68,6 +68,7 @@ Error stop_refusal(const std::string& name, const std::vector<Json>& risks) {
     topics += risk.value("t", "") == "at_risk" ? 1 : 0;
     for (const Json& node : risk.value("nodes", Json::array())) cut_off.push_back(node.value("name", ""));
   }
+  std::ranges::sort(cut_off);
   if (topics > 0)
     causes.push_back(std::to_string(topics) + (topics == 1 ? " topic" : " topics") + " would have no quorum");
   if (!cut_off.empty())

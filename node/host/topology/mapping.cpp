@@ -91,7 +91,10 @@ Result<StopCheck> check_stop(const Peer& peer, std::string_view node, Duration w
   if (!map) return map.error();
   for (const CutNode& cut : map->cut_nodes)
     if (cut.node.id == quorums->node) check.cut_off = cut.cut_off;
-  if (check.cut_off.empty()) check.unsure = without_other_connection(*map, quorums->node);
+  check.unsure = without_other_connection(*map, quorums->node);
+  // The search for cut nodes has decided on the peers that answered, but it does not see the others.
+  if (!check.cut_off.empty())
+    std::erase_if(check.unsure, [&](const NamedPeer& other) { return map->find(other.id) != nullptr; });
   return check;
 }
 
@@ -100,11 +103,13 @@ Result<std::vector<TopicAtRisk>> check_node(const Peer& peer, std::string_view n
   if (!check) return check.error();
   if ((check->cut_off.empty() && check->unsure.empty()) || !check->topics.empty())
     return std::move(check->topics);
-  const bool is_sure = !check->cut_off.empty();
-  return Error{Errc::unreachable,
-               std::string{node} + " may not stop now: it " + (is_sure ? "is" : "may be") +
-                   " the only connection to " +
-                   join_texts(is_sure ? check->cut_off : check->unsure, ", ", &NamedPeer::name)};
+  const bool is_sure = check->unsure.empty();
+  std::vector<NamedPeer> behind = std::move(check->cut_off);
+  behind.insert(behind.end(), check->unsure.begin(), check->unsure.end());
+  std::ranges::sort(behind, {}, &NamedPeer::name);
+  return Error{Errc::unreachable, std::string{node} + " may not stop now: it " + (is_sure ? "is" : "may be") +
+                                      " the only connection to " +
+                                      join_texts(behind, ", ", &NamedPeer::name)};
 }
 
 }  // namespace boato

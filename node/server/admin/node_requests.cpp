@@ -84,9 +84,10 @@ Result<std::vector<Json>> check_request_answers(const Peer& peer, const Json& re
                          {"ready", risk.ready},
                          {"needed", risk.needed},
                          {"missing", risk.missing}});
-  if (const bool is_sure = !check->cut_off.empty(); is_sure || !check->unsure.empty())
-    items.push_back(Json{
-        {"t", "cut_off"}, {"sure", is_sure}, {"nodes", to_json(is_sure ? check->cut_off : check->unsure)}});
+  if (!check->cut_off.empty())
+    items.push_back(Json{{"t", "cut_off"}, {"sure", true}, {"nodes", to_json(check->cut_off)}});
+  if (!check->unsure.empty())
+    items.push_back(Json{{"t", "cut_off"}, {"sure", false}, {"nodes", to_json(check->unsure)}});
   return items;
 }
 
