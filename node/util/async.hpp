@@ -4,7 +4,7 @@
 // Two rules apply to their code:
 // - A reference parameter must outlive the coroutine. A coroutine that is given to a loop takes values.
 // - `co_await` is a statement, an initializer, an assigned value or the operand of `co_return`. Its operand
-//   is no `?:`, and builds no aggregate or lambda with captures by value: GCC 12 destroys these twice.
+//   must not be a `?:`, or build an aggregate or a lambda with captures by value. GCC 12 miscompiles these.
 #pragma once
 
 #include <coroutine>
