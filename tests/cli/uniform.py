@@ -39,8 +39,12 @@ class Uniform(LabTest):
             self.start(name)
         self.create("news", *contract)
 
+        began_after = {}  # the round, for each subscriber
+
         def subscribe(i, life):
-            return self.lab.sub(f"{i}-{life}", "news", "--json", "--join", self.started[names[i % 3]].address)
+            sub = self.lab.sub(f"{i}-{life}", "news", "--json", "--join", self.started[names[i % 3]].address)
+            began_after[sub] = life
+            return sub
         subs = [subscribe(i, 0) for i in range(5)]
         for life in range(1, ROUNDS + 1):
             stdin = as_lines(f"{life}-{i}" for i in range(1, EACH + 1))
@@ -59,8 +63,14 @@ class Uniform(LabTest):
             # In memory it has lost what it knew, and counts again once it has its seat: the next one that dies would be the second.
             until(lambda node=back: self.seated(node) == 3, "its seat")
             subs[first] = subscribe(first, life)
+        rounds = {e["id"]: int(e["payload"].split("-")[0]) for sub in began_after for e in sub.objects("event")}
         for sub in subs:
-            self.assertFalse(sub.objects("gap"), sub.name)
+            owed = {event for event, life in rounds.items() if life > began_after[sub]}
+            sub.need(lambda s=sub: owed <= {e["id"] for e in s.objects("event")}, "what any subscriber has printed since its start")
+            # Guarantees: "In a disk topic, only a gap with the cause `late_start` can be a false alarm", if "the replicas
+            # have restarted". It takes events from before the subscription, and a restart after it.
+            may_lack_dates = "disk" in contract and 0 < began_after[sub] < ROUNDS
+            self.assertFalse([gap for gap in sub.objects("gap") if not (may_lack_dates and gap.get("cause") == "late_start")], sub.name)
             ids = [e["id"] for e in sub.objects("event")]
             self.assertEqual(len(ids), len(set(ids)), sub.name)
 
