@@ -599,7 +599,8 @@ boato_fuzz(event_file fuzz/event_file.cpp LINK boato_program)
 # The preset does not build the tools, so these targets list the sources that they test.
 boato_fuzz(order_log fuzz/order_log.cpp ../tools/order/history.cpp ../tools/order/judges.cpp)
 boato_fuzz(topology_file fuzz/topology_file.cpp
-  ../tools/topo/graph.cpp ../tools/topo/layout.cpp ../tools/topo/print.cpp ../tools/topo/svg.cpp ../tools/topo/tree.cpp)
+  ../tools/topo/diff_text.cpp ../tools/topo/findings_reader.cpp ../tools/topo/findings_text.cpp ../tools/topo/graph.cpp
+  ../tools/topo/layout.cpp ../tools/topo/print.cpp ../tools/topo/svg.cpp ../tools/topo/tree.cpp LINK boato_program)
 
 # boato_gateway_test(<protocol> <name> <script> [<argument>...]): a test of the command line with real clients.
 function(boato_gateway_test protocol name)
