@@ -63,12 +63,12 @@ class Uniform(LabTest):
             # In memory it has lost what it knew, and counts again once it has its seat: the next one that dies would be the second.
             until(lambda node=back: self.seated(node) == 3, "its seat")
             subs[first] = subscribe(first, life)
-        rounds = {e["id"]: int(e["payload"].split("-")[0]) for sub in began_after for e in sub.objects("event")}
+        round_of = {e["id"]: int(e["payload"].split("-")[0]) for sub in began_after for e in sub.objects("event")}
         for sub in subs:
-            owed = {event for event, life in rounds.items() if life > began_after[sub]}
-            sub.need(lambda s=sub: owed <= {e["id"] for e in s.objects("event")}, "what any subscriber has printed since its start")
+            owed = {event for event, life in round_of.items() if life > began_after[sub]}
+            sub.need(lambda s=sub: owed <= {e["id"] for e in s.objects("event")}, "what any subscriber has printed of the later rounds")
             # Guarantees: "In a disk topic, only a gap with the cause `late_start` can be a false alarm", if "the replicas
-            # have restarted". It takes events from before the subscription, and a restart after it.
+            # have restarted". That can happen only to a subscriber with a round before its start, and a round after it.
             may_lack_dates = "disk" in contract and 0 < began_after[sub] < ROUNDS
             self.assertFalse([gap for gap in sub.objects("gap") if not (may_lack_dates and gap.get("cause") == "late_start")], sub.name)
             ids = [e["id"] for e in sub.objects("event")]
