@@ -83,6 +83,7 @@ if(BOATO_BUILD_TESTS)
     past/reader_test.cpp
     past/spans_test.cpp
     past/teller_test.cpp
+    past/read_ahead_test.cpp
     past/waiting_test.cpp
   )
   boato_test(effects SHORT

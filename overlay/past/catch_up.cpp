@@ -198,12 +198,14 @@ void CatchUp::request(Time now, Effects& fx) {
   place_at_ = source->id;
   reader_ = wire::catch_up_reader_first + (reader_ + 1) % wire::catch_up_readers;
   request_ = {source->id, source->peer, now, std::move(asked)};
+  timer_.on_request(now, source->id);
   window_.send(now, source->id, {context_.tag, reader_, place_, spans.written(), {}}, fx);
   fx.count(Counter::pulls_sent);
 }
 
 void CatchUp::abandon_request(Time now) {
   sources_.on_silence(request_->source);
+  timer_.on_timeout(request_->link);
   for (const auto& [stream, upto] : request_->unserved)
     if (const auto need = needs_.find(stream); need != needs_.end())
       need->second.postpone(now - catch_up_retry);
@@ -232,7 +234,7 @@ void CatchUp::on_deadline(Time now, Effects& fx) {
   }
   const auto answer_due = [&] {
     const LinkInfo* link = context_.links.find(request_->link);
-    return link ? request_->heard_at + sources_.patience(*link) : now;
+    return link ? request_->heard_at + std::max(sources_.patience(*link), timer_.timeout(link->id)) : now;
   };
   if (request_ && is_answer_arriving(context_.links, request_->link)) request_->heard_at = now;
   if (request_ && answer_due() <= now) abandon_request(now);
@@ -320,6 +322,7 @@ bool CatchUp::on(Time now, const LinkInfo& from, const wire::PastGive& give, con
   std::vector<StreamSpan> expired;
   if (!read_spans(give.spans, expired) || (body.size() > 0 && !store(now, from, body, give.is_verified, fx)))
     return false;
+  if ((give.flags & wire::past_last) != 0) static_cast<void>(timer_.on_answer(now, from.id, false));
   if (!request_ || request_->link != from.id) return true;
   request_->heard_at = now;
   if (give.reader != reader_) return true;

@@ -5,6 +5,7 @@
 // follows when the store has room. It never gives up, but asks less often for events that nobody has.
 #pragma once
 
+#include "overlay/past/answer_timer.hpp"
 #include "overlay/past/read_window.hpp"
 #include "overlay/past/source_choice.hpp"
 #include "overlay/replica/holder.hpp"
@@ -121,6 +122,7 @@ class CatchUp {
   const Context context_;
   SourceChoice sources_;
   ReadWindow window_;
+  AnswerTimer timer_{SourceChoice::patience_least};
   std::map<StreamTag, Need> needs_;
   std::optional<Request> request_;
   std::uint32_t reader_ = wire::catch_up_reader_first;  // of the last request

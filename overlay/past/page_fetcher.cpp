@@ -19,9 +19,10 @@ void PageFetcher::end_scan(Time now) {
 void PageFetcher::request(Time now, Effects& fx) {
   constexpr unsigned scan_timeouts_max = 3;
   if (request_) {
-    if (is_receiving()) request_->timeout_at = now + timeout();
+    if (is_receiving()) request_->timeout_at = now + timer_.timeout(request_->link);
     if (now < request_->timeout_at) return reader_.wake(request_->timeout_at);
     asks_all_until_ = now + reader_.config.unsure_after;
+    timer_.on_timeout(request_->link);
     if (++timeouts_ >= scan_timeouts_max && request_->is_scan) end_scan(now);
     request_.reset();
   }
@@ -34,7 +35,8 @@ void PageFetcher::request(Time now, Effects& fx) {
   if (is_scan && scan_offset_ == 0) return;
   const std::optional<LinkId> link = is_scan ? scanned_ : replicas_.pick(now >= asks_all_until_);
   if (!link) return reader_.wake(now + ReaderState::poll_interval);
-  request_ = Request{*link, now + timeout(), retry_at, is_scan};
+  timer_.on_request(now, *link);
+  request_ = Request{*link, now + timer_.timeout(*link), retry_at, is_scan};
   reader_.wake(request_->timeout_at);
   window_.send(now, *link,
                {reader_.tag, reader_.id.raw(), is_scan ? scan_offset_ : 0, spans.written(), reader_.where},
@@ -51,7 +53,9 @@ void PageFetcher::add_due_holes(Time now, Time retry_at, SpanWriter& spans) {
       continue;
     }
     const StreamKey& key = position->key;
-    if (!spans.add({key.publisher, key.incarnation, position->done, positions_.hole_end(*position)})) return;
+    Seq upto = positions_.hole_end(*position);
+    if (output_.has_overflowed()) upto = position->ahead.limit(position->done, upto);
+    if (!spans.add({key.publisher, key.incarnation, position->done, upto})) return;
     ++count;
     if (now - position->missing_since > 2 * reader_.config.unsure_after)
       asks_all_until_ = now + reader_.config.again_after;
@@ -89,7 +93,7 @@ void PageFetcher::skip_lost(Time now, Effects& fx) {
 void PageFetcher::on_part(Time now, LinkId from, const wire::PastGive& part, bool is_empty) {
   if (!request_ || request_->link != from) return;
   window_.on_part(now, part);
-  request_->timeout_at = now + timeout();
+  request_->timeout_at = now + timer_.timeout(from);
   request_->is_answer_empty = request_->is_answer_empty && is_empty;
 }
 
@@ -105,9 +109,12 @@ void PageFetcher::on_omitted(Time now, const StreamSpan& span, bool is_filtered,
   if (is_filtered) positions_.request(now, *position, span.upto);
 }
 
-void PageFetcher::on_batch(Time now, const wire::BatchView& batch, const EventRef& bytes, Effects& fx) {
+void PageFetcher::on_batch(Time now, LinkId from, const wire::BatchView& batch, const EventRef& bytes,
+                           Effects& fx) {
   const StreamKey key{batch.publisher, batch.incarnation};
   ReadPosition* position = positions_.find(key);
+  if (request_ && request_->link == from && !request_->begins_with_news)
+    request_->begins_with_news = !position || (batch.last() > position->done && !position->awaited);
   if (!position && reader_.is_bounded) return;
   if (!position) position = positions_.add(now, key);  // The stream is newer than the reader.
   if (!position) return fx.drop(DropReason::streams_full, reader_.tag, key.publisher, batch.count);
@@ -120,7 +127,9 @@ void PageFetcher::on_batch(Time now, const wire::BatchView& batch, const EventRe
 }
 
 void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::PastGive& last) {
-  if (!request_ || request_->link != from.id) return;
+  const bool is_awaited = request_ && request_->link == from.id;
+  const bool has_no_news = !is_awaited || !std::exchange(request_->begins_with_news, {}).value_or(true);
+  if (!timer_.on_answer(now, from.id, has_no_news) || !is_awaited) return;
   const Request answered = *std::exchange(request_, std::nullopt);
   const bool has_more = (last.flags & wire::past_more) != 0;
   timeouts_ = 0;
@@ -133,6 +142,11 @@ void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::Past
   // What did not fit into the answer is requested at once. What the replica lacks is requested later.
   for (ReadPosition* position : positions_.next_holes(now)) {
     if (position->request_at != answered.retry_at) continue;
+    // An answer about the start of a hole does not show that the replica lacks the rest.
+    if (!has_more && position->needs_events() && position->ahead.lift(position->done)) {
+      position->request_at = now;
+      continue;
+    }
     const Duration backoff = std::clamp((now - position->missing_since) / 8, reader_.config.hole_wait,
                                         2 * reader_.config.unsure_after);
     position->request_at = has_more ? now : now + backoff;

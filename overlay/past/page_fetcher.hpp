@@ -3,6 +3,7 @@
 // arrival order, and requests holes by stream from any replica. Holes go first.
 #pragma once
 
+#include "overlay/past/answer_timer.hpp"
 #include "overlay/past/reader_output.hpp"
 #include "overlay/past/replica_picker.hpp"
 #include "overlay/past/spans.hpp"
@@ -18,7 +19,8 @@ class PageFetcher {
         positions_{positions},
         replicas_{replicas},
         output_{output},
-        window_{reader.config.budget} {}
+        window_{reader.config.budget},
+        timer_{2 * reader.config.again_after} {}
 
   // Only the first call for a replica set counts.
   void begin_scan(LinkId replica, std::uint64_t offset);
@@ -31,7 +33,7 @@ class PageFetcher {
   void on_part(Time now, LinkId from, const wire::PastGive& part, bool is_empty);
   // The events have expired, or do not match the predicate.
   void on_omitted(Time now, const StreamSpan& span, bool is_filtered, Effects& fx);
-  void on_batch(Time now, const wire::BatchView& batch, const EventRef& bytes, Effects& fx);
+  void on_batch(Time now, LinkId from, const wire::BatchView& batch, const EventRef& bytes, Effects& fx);
   void on_answer_end(Time now, const LinkInfo& from, const wire::PastGive& last);
 
   void on_link_down(Time now, LinkId link);
@@ -48,19 +50,20 @@ class PageFetcher {
     Time retry_at;  // The requested positions have this as their `request_at`.
     bool is_scan = false;
     bool is_answer_empty = true;
+    std::optional<bool> begins_with_news{};  // Empty until a batch of the answer has arrived.
   };
 
   void add_due_holes(Time now, Time retry_at, SpanWriter& spans);
   [[nodiscard]] bool is_receiving() const {
     return request_ && is_answer_arriving(reader_.links, request_->link);
   }
-  [[nodiscard]] Duration timeout() const { return 2 * reader_.config.again_after; }
 
   ReaderState& reader_;
   ReadPositions& positions_;
   ReplicaPicker& replicas_;
   ReaderOutput& output_;
   ReadWindow window_;
+  AnswerTimer timer_;
   std::optional<Request> request_;
   std::optional<LinkId> scanned_;
   std::uint64_t scan_offset_ = 0;  // 0: no scan runs.

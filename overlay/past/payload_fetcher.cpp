@@ -95,6 +95,7 @@ std::string PayloadFetcher::unnamed_streams(const StreamSet& streams) {
 Time PayloadFetcher::next_request_at(Time now) {
   if (asked_ && is_answer_arriving(context_.links, *asked_)) extend_timeout(now);
   if (asked_ && now < timeout_) return timeout_;
+  if (asked_) timer_.on_timeout(*asked_);
   has_timed_out_ = std::exchange(asked_, std::nullopt).has_value();
   return pause_until_;
 }
@@ -104,6 +105,7 @@ Time PayloadFetcher::request(Time now, const StreamSet& streams, std::size_t buf
   answer_is_empty_ = true;
   asked_ = choose_replica();
   if (!asked_) return now + retry_after;
+  timer_.on_request(now, *asked_);
   extend_timeout(now);
   fx.count(Counter::pulls_sent);
   if (!knows_key) {
@@ -191,10 +193,12 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
         buffer_.add(tag_of_stream(batch->publisher, batch->incarnation), batch->first, {batch->last(), body});
   }
   answer_is_empty_ = answer_is_empty_ && body.size() == 0 && spans.empty();
-  if (!awaits(from.id)) return true;
+  const bool is_last = (give.flags & wire::past_last) != 0;
+  const bool has_no_news = !awaits(from.id) || (!answer_has_news_ && !answer_is_empty_);
+  if ((is_last && !timer_.on_answer(now, from.id, has_no_news)) || !awaits(from.id)) return true;
   window_.on_part(now, give);
   extend_timeout(now);
-  if ((give.flags & wire::past_last) != 0)
+  if (is_last)
     end_request(now, from, std::exchange(answer_has_news_, false),
                 answer_is_empty_ && (give.flags & wire::past_more) == 0);
   return true;

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/effects/self.hpp"
+#include "overlay/past/answer_timer.hpp"
 #include "overlay/past/config.hpp"
 #include "overlay/past/numbered_context.hpp"
 #include "overlay/past/payload_buffer.hpp"
@@ -56,7 +57,7 @@ class PayloadFetcher {
   [[nodiscard]] std::string unnamed_streams(const StreamSet& streams);
   [[nodiscard]] bool note_unknown(StreamTag stream, const PeerId& replica, std::uint64_t configuration);
   void expire_forgotten();
-  void extend_timeout(Time now) { timeout_ = now + 2 * context_.config.again_after; }
+  void extend_timeout(Time now) { timeout_ = now + timer_.timeout(*asked_); }
   void end_request(Time now, const LinkInfo& from, bool has_helped, bool denies);
 
   const NumberedContext& context_;
@@ -64,6 +65,7 @@ class PayloadFetcher {
   const RunQueue& queue_;
   PayloadBuffer& buffer_;
   ReadWindow window_{context_.config.budget};
+  AnswerTimer timer_{2 * context_.config.again_after};
   std::optional<LinkId> asked_;
   Time timeout_{}, pause_until_{};
   bool answer_has_news_ = false, answer_is_empty_ = true;

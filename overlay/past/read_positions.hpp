@@ -2,6 +2,7 @@
 // How far a history reader has read each stream, and which events it must request.
 #pragma once
 
+#include "overlay/past/read_ahead.hpp"
 #include "overlay/past/reader_state.hpp"
 #include "overlay/stream/stream_set.hpp"
 
@@ -28,6 +29,7 @@ struct ReadPosition {
   std::bitset<wire::voters_max> absent_at;  // These replicas have answered past_absent for the hole.
   std::optional<wire::Cause> awaited;       // The next event waits for this cause.
   Time awaited_since{};
+  ReadAhead ahead;
 
   [[nodiscard]] bool has_hole() const { return wanted > done; }
   [[nodiscard]] bool needs_events() const { return has_hole() && !awaited; }

@@ -141,7 +141,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
     if (is_value)
       parts_->values.on_value(*batch, body, give.place, fx);
     else
-      parts_->pages.on_batch(now, *batch, body, fx);
+      parts_->pages.on_batch(now, from.id, *batch, body, fx);
   }
   if ((give.flags & wire::past_last) != 0) {
     if (is_value)

@@ -39,27 +39,40 @@ void ReaderOutput::report_gap(Time now, ReadPosition& position, Seq upto, GapRea
   causes_.on_advanced(position);
 }
 
+// The newest batches are likely to be due last, so they make room. Otherwise live events would fill the
+// buffer of a reader that is far behind. A wrong clock only causes a second read.
 void ReaderOutput::buffer(const ReadPosition& position, Seq first, const EventRef& bytes, std::uint8_t hops) {
-  if (!reader_.causal || buffered_bytes_ + bytes.size() > bytes_max()) return;
-  if (buffered_.try_emplace({position.tag, first}, Buffered{bytes, hops}).second)
-    buffered_bytes_ += bytes.size();
+  wire::EventView event;
+  if (!reader_.causal || !wire::EventCursor{wire::view_of(bytes.bytes()).events}.next(event)) return;
+  const BatchKey key{position.tag, first};
+  if (!buffered_.try_emplace(key, Buffered{bytes, hops, event.time_us}).second) return;
+  by_time_.emplace(event.time_us, key);
+  buffered_bytes_ += bytes.size();
+  while (buffered_bytes_ > bytes_max()) {
+    erase(buffered_.find(by_time_.rbegin()->second));
+    has_overflowed_ = true;
+  }
+}
+
+ReaderOutput::Buffer::iterator ReaderOutput::erase(Buffer::iterator batch) {
+  buffered_bytes_ -= batch->second.bytes.size();
+  by_time_.erase({batch->second.time_us, batch->first});
+  return buffered_.erase(batch);
 }
 
 // False: every buffered batch follows a hole, or waits for a cause.
 bool ReaderOutput::deliver_oldest(Time now, Effects& fx) {
-  std::multimap<std::uint64_t, decltype(buffered_)::iterator> by_time;
+  std::multimap<std::uint64_t, Buffer::iterator> next_batches;
   for (auto& [key, position] : positions_.all()) {
     auto at = buffered_.upper_bound({position.tag, next(position.done)});
     if (at == buffered_.begin() || (--at)->first.first != position.tag) continue;
-    const wire::BatchView batch = wire::view_of(at->second.bytes.bytes());
-    if (wire::EventView first; positions_.clamp(position, batch.last()) > position.done &&
-                               wire::EventCursor{batch.events}.next(first))
-      by_time.emplace(first.time_us, at);
+    if (positions_.clamp(position, wire::view_of(at->second.bytes.bytes()).last()) > position.done)
+      next_batches.emplace(at->second.time_us, at);
   }
-  return std::ranges::any_of(by_time, [&](const auto& entry) {
-    const auto& [bytes, hops] = entry.second->second;
-    return try_deliver(now, *positions_.find(entry.second->first.first), wire::view_of(bytes.bytes()), bytes,
-                       hops, fx);
+  return std::ranges::any_of(next_batches, [&](const auto& entry) {
+    const Buffered& held = entry.second->second;
+    return try_deliver(now, *positions_.find(entry.second->first.first), wire::view_of(held.bytes.bytes()),
+                       held.bytes, held.hops, fx);
   });
 }
 
@@ -77,13 +90,12 @@ void ReaderOutput::deliver_buffered(Time now, Effects& fx) {
 void ReaderOutput::deliver_buffered(Time now, ReadPosition& position, Effects& fx) {
   auto at = buffered_.lower_bound({position.tag, Seq{}});
   while (at != buffered_.end() && at->first <= std::pair{position.tag, next(position.done)}) {
-    const auto& [bytes, hops] = at->second;
-    const wire::BatchView batch = wire::view_of(bytes.bytes());
+    const Buffered& held = at->second;
+    const wire::BatchView batch = wire::view_of(held.bytes.bytes());
     if (positions_.clamp(position, batch.last()) > position.done &&
-        !try_deliver(now, position, batch, bytes, hops, fx))
+        !try_deliver(now, position, batch, held.bytes, held.hops, fx))
       return;
-    buffered_bytes_ -= bytes.size();
-    at = buffered_.erase(at);
+    at = erase(at);
   }
   causes_.end_wait(now, position);
 }

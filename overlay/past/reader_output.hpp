@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Delivers the events and gaps of a history reader in order. In a causal topic, it buffers batches that come
-// early. Any other early batch is read again, from the event cache or from a replica.
+// early, and keeps the oldest ones if the buffer is full. Any other early batch is read again, from the event
+// cache or from a replica.
 #pragma once
 
 #include "overlay/past/cause_tracker.hpp"
@@ -8,6 +9,7 @@
 #include "overlay/stream/event_cache.hpp"
 
 #include <map>
+#include <set>
 #include <utility>
 
 namespace boato {
@@ -23,6 +25,8 @@ class ReaderOutput {
   void report_gap(Time now, ReadPosition& position, Seq upto, GapReason reason, Effects& fx);
   void buffer(const ReadPosition& position, Seq first, const EventRef& bytes, std::uint8_t hops);
   void deliver_buffered(Time now, Effects& fx);
+  // The buffer has been too small for an early batch at least once.
+  [[nodiscard]] bool has_overflowed() const { return has_overflowed_; }
   // Returns the number of delivered bytes.
   [[nodiscard]] std::size_t deliver_cached(Time now, TopicSlot slot, const StreamSet& streams,
                                            const EventCache& cache, Effects& fx);
@@ -33,8 +37,12 @@ class ReaderOutput {
   struct Buffered {
     EventRef bytes;
     std::uint8_t hops = 0;
+    std::uint64_t time_us = 0;  // The time of its first event, by the publisher's clock.
   };
+  using BatchKey = std::pair<StreamTag, Seq>;
+  using Buffer = std::map<BatchKey, Buffered>;
 
+  Buffer::iterator erase(Buffer::iterator batch);
   void deliver_buffered(Time now, ReadPosition& position, Effects& fx);
   bool deliver_oldest(Time now, Effects& fx);
   [[nodiscard]] std::size_t bytes_max() const {
@@ -45,9 +53,11 @@ class ReaderOutput {
   ReadPositions& positions_;
   CauseTracker& causes_;
   ReadShare share_;
-  std::map<std::pair<StreamTag, Seq>, Buffered> buffered_;
+  Buffer buffered_;
+  std::set<std::pair<std::uint64_t, BatchKey>> by_time_;
   std::size_t buffered_bytes_ = 0;
   bool has_passed_loss_ = false;
+  bool has_overflowed_ = false;
 };
 
 }  // namespace boato
