@@ -24,11 +24,22 @@ class CacheTrimming : public testing::Test {
     tag = lab.all_subscribe(0);
   }
 
-  void stream() {
+  void stream(std::size_t publisher = 0) {
     for (std::size_t i = 0; i < event_count; ++i) {
-      lab.publish(0, tag, std::string(event_bytes, 'x'));
+      lab.publish(publisher, tag, std::string(event_bytes, 'x'));
       lab.pass(milliseconds{2});
     }
+  }
+
+  // Returns the new peer.
+  std::size_t stream_from_newcomer() {
+    const std::size_t publisher = lab.add();
+    lab.open(publisher, Use::publish);
+    EXPECT_TRUE(lab.gather(tag));
+    lab.pass(seconds{15});
+    stream(publisher);
+    EXPECT_EQ(lab.at(1).got.size(), event_count);
+    return publisher;
   }
 
   std::size_t cached(std::size_t peer) { return lab.at(peer).core->cache().bytes(); }
@@ -64,6 +75,28 @@ TEST_F(CacheTrimming, EventsStayForAMemberThatMayReturn) {
   stream();
   EXPECT_GE(cached(0), all_bytes);
   EXPECT_GE(cached(1), all_bytes);
+}
+
+TEST_F(CacheTrimming, ANewPublisherKeepsEventsForAnAbsentMemberThatItHasNeverMet) {
+  gather();
+  lab.kill(2, false);
+  lab.pass(seconds{60});
+  EXPECT_GE(cached(stream_from_newcomer()), all_bytes);
+}
+
+TEST_F(CacheTrimming, ItKeepsThemEvenIfThatMemberIsSilentBeyondTheRetention) {
+  gather();
+  lab.kill(2, false);
+  lab.pass(std::chrono::minutes{15});
+  EXPECT_GE(cached(stream_from_newcomer()), all_bytes);
+}
+
+TEST_F(CacheTrimming, ItDropsThemIfThatMemberHasEndedLongAgo) {
+  gather();
+  lab.dials_refused = true;
+  lab.kill(2);
+  lab.pass(std::chrono::minutes{15});
+  EXPECT_LT(cached(stream_from_newcomer()), all_bytes / 8);
 }
 
 TEST_F(CacheTrimming, EventsStayForALocalSubscriptionThatLags) {

@@ -360,7 +360,7 @@ void FrameRouter::on_batch(Time now, const LinkInfo& from, TopicState& topic, co
   if (arrived) delivery_.on_batch(now, topic, *arrived);
   storage_.store_received(now, topic, from);
   delivery_.apply_skips(now, topic);
-  if (arrived) cache_trimmer_.on_batch(topic, *arrived);
+  if (arrived) cache_trimmer_.on_batch(now, topic, *arrived);
   if (arrived) causes_.on_batch(now, topic, *arrived);
   if (arrived) retirer_.on_events(now, topic, arrived->batch.publisher);
   retirer_.schedule(now, topic);

@@ -2,6 +2,7 @@
 #include "overlay/core/streams/cache_trimmer.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
@@ -27,15 +28,16 @@ bool CacheTrimmer::applies_to(const TopicState& topic) const {
          !topic.roster().has_sponsor() && topic.members().receivers().size() <= reporting_members_max;
 }
 
-void CacheTrimmer::on_batch(TopicState& topic, const Arrived& arrived) {
+void CacheTrimmer::on_batch(Time now, TopicState& topic, const Arrived& arrived) {
   std::size_t& unreported = topic.stability.unreported_bytes;
   unreported += arrived.bytes.size();
   if (unreported < peer_.config.cache.report_bytes) return;
   unreported = 0;
   const LinkInfo* link = peer_.links.find(arrived.batch.publisher);
   const Stream& stream = topic.streams[arrived.stream];
+  // The publisher may not know of an absent member, and would later tell it that the events have expired.
   if (applies_to(topic) && understands_stability(link) && link->incarnation == arrived.batch.incarnation &&
-      topic.multicast.started() && !stream.sparse())
+      topic.multicast.started() && !stream.sparse() && !has_absent_member(now, topic))
     peer_.fx.send(link->id, Flow::control, wire::Received{topic.tag, stream.frontier().raw()});
 }
 
@@ -77,19 +79,23 @@ void CacheTrimmer::on(Time now, const LinkInfo& from, const wire::Stable& messag
     trim(now, *topic, {from.peer, from.incarnation}, Seq{message.upto});
 }
 
+// However long a member has been silent, it is owed the events that are within the retention when it returns.
+bool CacheTrimmer::has_absent_member(Time now, TopicState& topic) const {
+  return std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
+    return (gone.last->flags & wire::flag_leaving) == 0 &&
+           (now - gone.since < peer_.config.cache.age_max + wire::retention_in_caches(topic.contract()) ||
+            !topic.multicast.judge().holders().has_ended(gone.last->id));
+  });
+}
+
 bool CacheTrimmer::expects_members(Time now, TopicState& topic) const {
   const Roster& roster = topic.members();
-  const auto may_return = [&](const Gone& gone) {
-    return (gone.last->flags & wire::flag_leaving) == 0 &&
-           now - gone.since < peer_.config.cache.age_max + wire::retention_in_caches(topic.contract());
-  };
   const auto is_starting = [&](const auto& entry) {
     const MemberRecord* member = roster.find(entry.first);
     return now - entry.second < members_join_within && !(member && roster.receives(*member));
   };
   if (now < peer_.reach.isolated_until() || !peer_.membership.lost_peers().empty() ||
-      std::ranges::any_of(roster.gone(), may_return) ||
-      std::ranges::any_of(topic.stability.starting, is_starting))
+      has_absent_member(now, topic) || std::ranges::any_of(topic.stability.starting, is_starting))
     return true;
   // A member that has started alone appears in the topic's record before the rosters merge.
   const auto is_merging = [&](const TopicContact& contact) {

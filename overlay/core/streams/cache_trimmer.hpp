@@ -20,13 +20,14 @@ class CacheTrimmer {
   // A local subscription that lags catches up from the cache.
   void set_lag_test(std::function<bool(TopicTag)> lags) { lags_ = std::move(lags); }
 
-  void on_batch(TopicState& topic, const Arrived& arrived);
+  void on_batch(Time now, TopicState& topic, const Arrived& arrived);
   void on_start_ask(Time now, TopicState& topic, const PeerId& from);
   void on(Time now, const LinkInfo& from, const wire::Received& message);
   void on(Time now, const LinkInfo& from, const wire::Stable& message);
 
  private:
   [[nodiscard]] bool applies_to(const TopicState& topic) const;
+  [[nodiscard]] bool has_absent_member(Time now, TopicState& topic) const;
   [[nodiscard]] bool expects_members(Time now, TopicState& topic) const;
   void trim(Time now, TopicState& topic, const StreamKey& stream, Seq upto);
 
