@@ -27,7 +27,9 @@ class FaultDrawer {
     for (std::uint64_t left = 1 + rng_.below(3); left > 0; --left) {
       const Verb verb = draw_one(rng_, {Verb::partition, Verb::partition, Verb::pause, Verb::crash,
                                         has_disks() ? Verb::disk_stall : Verb::partition});
-      Action& fault = add(verb, at, {draw_one(rng_, {0.1, 0.25, 0.4}), 0}, length(seconds{2}));
+      // Compilers evaluate the arguments of a call in different orders, so no call has two draws.
+      const Share who{draw_one(rng_, {0.1, 0.25, 0.4}), 0};
+      Action& fault = add(verb, at, who, length(seconds{2}));
       fault.one_way = verb == Verb::partition && rng_.chance(0.4);
       fault.silent = verb == Verb::crash && rng_.chance(0.5);
       at += draw_between(rng_, Duration{0}, fault.lasting);
