@@ -35,6 +35,20 @@ TEST_P(LongFaults, BreakNoRule) {
 }
 INSTANTIATE_TEST_SUITE_P(Seeds, LongFaults, ::testing::Range<std::uint64_t>(1, 101));
 
+// The test build uses Clang, and the packages use GCC. A seed that a user reports must give the same world in
+// both.
+TEST(LongWorlds, EveryCompilerDrawsTheSameFaults) {
+  SwarmOptions options;
+  options.mixed = options.long_faults = true;
+  options.peers_min = 6;
+  options.peers_max = 14;
+  const std::string world = to_text(swarm_scenario(994011, options));
+
+  for (const char* fault :
+       {"at 15626482us disk-slow 48.6% for 11266679us", "at 46175684us partition 10% for 368922ms"})
+    EXPECT_NE(world.find(fault), std::string::npos) << fault;
+}
+
 class ThinLinks : public ::testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(ThinLinks, CarryFewCopiesAndCalmDown) {

@@ -233,8 +233,10 @@ Scenario with_disks(Scenario s, std::uint64_t seed) {
     a.lasting = lasting;
     s.actions.push_back(a);
   };
-  add(0.3, Action::Verb::disk_full, some(rng, 0.6), between(rng, seconds{1}, seconds{20}));
-  add(0.3, Action::Verb::disk_slow, some(rng, 0.6), between(rng, seconds{1}, seconds{20}));
+  for (const Action::Verb verb : {Action::Verb::disk_full, Action::Verb::disk_slow}) {
+    const Share who = some(rng, 0.6);  // Compilers evaluate the arguments of a call in different orders.
+    add(0.3, verb, who, between(rng, seconds{1}, seconds{20}));
+  }
   add(0.3, Action::Verb::crash, {1.0, 0}, Duration{0});
   if (rng.chance(0.3)) {
     add(1, Action::Verb::crash, {0, 1}, Duration{0});
