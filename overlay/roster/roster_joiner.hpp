@@ -39,7 +39,10 @@ class RosterJoiner {
 
   // The directory lists `contact`, and this peer is still joining.
   void on_contact(Time now, const RecordRef& contact, Effects& fx);
-  [[nodiscard]] bool expects_welcome(const PeerId& from) const { return contacts_.asked(from); }
+  // A peer that is ready also takes a late answer, because it may name members that hold events.
+  [[nodiscard]] bool expects_welcome(const PeerId& from) const {
+    return ctx_.status.ready() ? contacts_.contains(from) : contacts_.asked(from);
+  }
   // These three methods are called after the body of the message has been merged.
   void on_join(const LinkInfo& from, bool is_of_cohort, Effects& fx);
   void on_welcome(Time now, const LinkInfo& from, const wire::RosterWelcome& m, std::size_t body_bytes,
