@@ -43,7 +43,7 @@ std::optional<StreamIndex> SparseStreams::expect(Time now, StreamTag tag) {
     for (const RingMember& member : context_.roster.all())
       if (const StreamKey key{member.record->id, member.record->incarnation};
           stream_tag_in(context_, key) == tag)
-        stream = find_or_add(now, key);
+        stream = find_or_add(now, key, Seq{});
   // A cause may be forged, and must not fill the stream set.
   if (!stream && context_.reliable &&
       (context_.decided || context_.streams.size() < context_.config.again_batches_max))
@@ -73,7 +73,7 @@ void SparseStreams::on(Time now, const LinkInfo& from, const wire::News& news) {
     if (item.publisher == context_.self.id || item.upto == Seq{}) continue;
     // Events that exist before the start are not owed to this member.
     const bool is_orphaned = participation_.started() && reveals_orphans(item);
-    const auto stream = find_or_add(now, {item.publisher, item.incarnation});
+    const auto stream = find_or_add(now, {item.publisher, item.incarnation}, item.upto);
     if (is_orphaned && !context_.on_disk) orphans_revealed_at_ = now;
     if (!stream) {
       keep_early(item, is_orphaned ? now : Time::min());
@@ -144,7 +144,8 @@ Time SparseStreams::orphans_revealed_at() const {
 void SparseStreams::on_member(Time now, const PeerId& peer) {
   std::erase_if(early_news_, [&](const EarlyNews& early) {
     const wire::StreamNews& item = early.news;
-    const auto stream = item.publisher == peer ? find_or_add(now, {peer, item.incarnation}) : std::nullopt;
+    const auto stream =
+        item.publisher == peer ? find_or_add(now, {peer, item.incarnation}, item.upto) : std::nullopt;
     if (stream) hear(now, *stream, item.upto, LinkId{});
     return stream.has_value();
   });
@@ -177,17 +178,18 @@ bool SparseStreams::reveals_orphans(const wire::StreamNews& item) const {
 
 // NEWS is not signed. It adds only the streams of members and some former ones, or a peer could fill the
 // stream set.
-std::optional<StreamIndex> SparseStreams::find_or_add(Time now, const StreamKey& key) {
+std::optional<StreamIndex> SparseStreams::find_or_add(Time now, const StreamKey& key, Seq upto) {
   const auto known = context_.streams.find(stream_tag_in(context_, key));
   if (known && context_.streams[*known].named()) return known;
   const MemberRecord* publisher = context_.roster.find(key.publisher);
   const bool is_member = publisher && publisher->incarnation == key.incarnation;
-  const bool was_member = (publisher ? key.incarnation < publisher->incarnation
-                                     : context_.roster.find_gone(key.publisher) != nullptr) &&
-                          participation_.started() &&
-                          !context_.streams.retired().find(stream_tag_in(context_, key)) &&
-                          context_.streams.size() < context_.config.again_batches_max;
-  if (!(is_member || was_member) || !participation_.receiving()) return std::nullopt;
+  const bool was_member = publisher ? key.incarnation < publisher->incarnation
+                                    : context_.roster.find_gone(key.publisher) != nullptr;
+  // A retired stream can have later events, if their only holders were out of reach when it was retired.
+  const Tombstone* retired = context_.streams.retired().find(stream_tag_in(context_, key));
+  const bool takes_ended = (retired ? retired->frontier < upto : was_member) && participation_.started() &&
+                           context_.streams.size() < context_.config.again_batches_max;
+  if (!(is_member || takes_ended) || !participation_.receiving()) return std::nullopt;
   const StreamSet::Place place = context_.streams.find_or_add(now, key);
   if (place.found == StreamSet::Found::full) return std::nullopt;
   return place.index;

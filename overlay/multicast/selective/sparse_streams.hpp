@@ -68,7 +68,7 @@ class SparseStreams {
   void hear(Time now, StreamIndex stream, Seq upto, LinkId from);
   void keep_early(const wire::StreamNews& item, Time orphaned_at);
   [[nodiscard]] bool reveals_orphans(const wire::StreamNews& item) const;
-  [[nodiscard]] std::optional<StreamIndex> find_or_add(Time now, const StreamKey& key);
+  [[nodiscard]] std::optional<StreamIndex> find_or_add(Time now, const StreamKey& key, Seq upto);
 
   const MulticastContext& context_;
   const Participation& participation_;
