@@ -138,9 +138,17 @@ void RamStore::evict_oldest(Named& named, std::vector<FloorRaised>& floors) {
   topic.arrivals.pop_front();
   Batches& batches = topic.streams.at(oldest.stream);
   const std::size_t at = reaching(batches, oldest.first);
-  if (at == 0)
-    floors.push_back({named.first, oldest.stream.publisher, oldest.stream.incarnation, batches.front().last});
+  const Seq last = batches[at].last, evicted = std::max(last, batches[at].evicted_above);
   erase(topic, batches, at);
+  // Batches that arrived out of order leave out of order. The floor passes them with the last one below them.
+  const bool has_lower = !batches.empty() && batches.front().first < evicted;
+  if (has_lower) {
+    Seq& above = batches[at == 0 ? 0 : at - 1].evicted_above;
+    above = std::max(above, evicted);
+  }
+  if (at == 0)
+    floors.push_back(
+        {named.first, oldest.stream.publisher, oldest.stream.incarnation, has_lower ? last : evicted});
   if (batches.empty()) topic.streams.erase(oldest.stream);
 }
 

@@ -28,6 +28,7 @@ class RamStore {
     Seq first, last;
     EventRef bytes;
     std::uint64_t place = 0;  // in the order of arrival
+    Seq evicted_above{};      // The last event of the later batches that were evicted before this one, or 0.
   };
 
   explicit RamStore(const RamStoreConfig& config) : config_{config} {}

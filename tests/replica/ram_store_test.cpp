@@ -72,6 +72,21 @@ TEST(RamStore, LetsGoWhatTheTopicDoesNotRetainAndSaysSo) {
   EXPECT_EQ(answer.floors[0].floor, Seq{2});
 }
 
+TEST(RamStore, ItsFloorPassesBatchesThatWereEvictedOutOfOrder) {
+  StoreLab lab{{}, Retention{std::chrono::seconds{10}, 0, 0}};
+  lab.append(7, 2);
+  lab.append(5, 2);
+  lab.append(1, 2);
+  lab.append(3, 2);
+  lab.now += std::chrono::seconds{11};
+
+  const Persisted answer = lab.store.keep({PersistNumber{9}, lab.now});
+
+  ASSERT_EQ(answer.floors.size(), 2U);
+  EXPECT_EQ(answer.floors[0].floor, Seq{2});
+  EXPECT_EQ(answer.floors[1].floor, Seq{8});
+}
+
 TEST(RamStore, IsBounded) {
   StoreLab lab{RamStoreConfig{1000, 1000}};
 
