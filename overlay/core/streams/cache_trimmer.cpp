@@ -79,12 +79,14 @@ void CacheTrimmer::on(Time now, const LinkInfo& from, const wire::Stable& messag
     trim(now, *topic, {from.peer, from.incarnation}, Seq{message.upto});
 }
 
-// However long a member has been silent, it is owed the events that are within the retention when it returns.
+// A subscriber that returns is owed the events within the retention, even if it was silent for longer. It
+// counts until the roster forgets it.
 bool CacheTrimmer::has_absent_member(Time now, TopicState& topic) const {
   return std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
     return (gone.last->flags & wire::flag_leaving) == 0 &&
            (now - gone.since < peer_.config.cache.age_max + wire::retention_in_caches(topic.contract()) ||
-            !topic.multicast.judge().holders().has_ended(gone.last->id));
+            (topic.members().receives(*gone.last) &&
+             !topic.multicast.judge().holders().has_ended(gone.last->id)));
   });
 }
 
