@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <chrono>
 #include <map>
+#include <utility>
 
 namespace boato {
 
@@ -26,45 +27,54 @@ class AnswerTimer {
 
   void on_request(Time now, LinkId replica) {
     asked_at_ = now;
+    has_taken_repeat_ = false;
+    // After another replica has answered, this is a new request and not a repeat of the unanswered one.
     if (const auto at = late_.find(replica);
-        at != late_.end() && (at->second.waits_since == never || now - at->second.waits_since > longest))
+        at != late_.end() && (at->second.waits_since == never || at->second.waits_since < answered_at_))
       at->second.waits_since = now;
   }
+
   // The latest request has timed out.
   void on_timeout(LinkId replica) {
-    ++late_.try_emplace(replica, Late{least_, asked_at_}).first->second.owed;
+    Late& late = late_.try_emplace(replica, Late{least_, asked_at_}).first->second;
+    // A replica drops a repeat while it still reads. What looked like a repeat may thus have been the answer.
+    late.repeats = has_taken_repeat_ ? 0 : late.repeats + 1;
     // A new link has a higher ID, so the first entry is the most likely one to belong to a closed link.
     if (late_.size() > links_max) late_.erase(late_.begin());
   }
 
-  // Call it at the end of each answer. `has_no_news`: the reader had all its events already.
-  // False: it answers a request that was repeated, so the answer to the latest one is still to come.
-  [[nodiscard]] bool on_answer(Time now, LinkId replica, bool has_no_news) {
+  // Call it at the end of an answer that does not fit the latest request. True: the replica may have answered
+  // an earlier request twice, so the caller should go on waiting.
+  [[nodiscard]] bool take_repeat(LinkId replica) {
     const auto at = late_.find(replica);
-    if (at == late_.end()) return true;
-    Late& late = at->second;
-    const bool is_repeat = has_no_news && late.owed > 0;
-    if (is_repeat) --late.owed;
-    if (late.waits_since == never || (is_repeat && late.has_answered)) return !is_repeat;
-    late.timeout = std::clamp(2 * (now - late.waits_since), least_, longest);
-    late.waits_since = never;
-    late.has_answered = true;
-    if (late.timeout == least_) late_.erase(at);
+    if (at == late_.end() || at->second.repeats == 0) return false;
+    --at->second.repeats;
+    has_taken_repeat_ = true;
     return true;
+  }
+
+  // Call it at the end of every other answer, also if its request has timed out.
+  void on_answer(Time now, LinkId replica) {
+    answered_at_ = now;
+    const auto at = late_.find(replica);
+    if (at == late_.end() || at->second.waits_since == never) return;
+    at->second.timeout =
+        std::clamp(2 * (now - std::exchange(at->second.waits_since, never)), least_, longest);
+    if (at->second.timeout == least_) late_.erase(at);
   }
 
  private:
   struct Late {
     Duration timeout;
-    Time waits_since;   // The time of the oldest request since the last answer.
-    unsigned owed = 0;  // Requests that have timed out, and may still be answered.
-    bool has_answered = false;
+    Time waits_since;      // The time of the oldest request since its last answer.
+    unsigned repeats = 0;  // Requests that have timed out, and may still be answered.
   };
   static constexpr Duration longest = std::chrono::seconds{30};
   static constexpr std::size_t links_max = 16;
 
   Duration least_;
-  Time asked_at_{};
+  Time asked_at_{}, answered_at_{};
+  bool has_taken_repeat_ = false;  // Since the latest request.
   std::map<LinkId, Late> late_;
 };
 

@@ -322,7 +322,7 @@ bool CatchUp::on(Time now, const LinkInfo& from, const wire::PastGive& give, con
   std::vector<StreamSpan> expired;
   if (!read_spans(give.spans, expired) || (body.size() > 0 && !store(now, from, body, give.is_verified, fx)))
     return false;
-  if ((give.flags & wire::past_last) != 0) static_cast<void>(timer_.on_answer(now, from.id, false));
+  if ((give.flags & wire::past_last) != 0) timer_.on_answer(now, from.id);
   if (!request_ || request_->link != from.id) return true;
   request_->heard_at = now;
   if (give.reader != reader_) return true;

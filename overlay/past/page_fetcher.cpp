@@ -36,6 +36,7 @@ void PageFetcher::request(Time now, Effects& fx) {
   const std::optional<LinkId> link = is_scan ? scanned_ : replicas_.pick(now >= asks_all_until_);
   if (!link) return reader_.wake(now + ReaderState::poll_interval);
   timer_.on_request(now, *link);
+  match_.on_request(spans.written());
   request_ = Request{*link, now + timer_.timeout(*link), retry_at, is_scan};
   reader_.wake(request_->timeout_at);
   window_.send(now, *link,
@@ -113,8 +114,7 @@ void PageFetcher::on_batch(Time now, LinkId from, const wire::BatchView& batch, 
                            Effects& fx) {
   const StreamKey key{batch.publisher, batch.incarnation};
   ReadPosition* position = positions_.find(key);
-  if (request_ && request_->link == from && !request_->begins_with_news)
-    request_->begins_with_news = !position || (batch.last() > position->done && !position->awaited);
+  if (request_ && request_->link == from) match_.on_batch(batch);
   if (!position && reader_.is_bounded) return;
   if (!position) position = positions_.add(now, key);  // The stream is newer than the reader.
   if (!position) return fx.drop(DropReason::streams_full, reader_.tag, key.publisher, batch.count);
@@ -126,10 +126,17 @@ void PageFetcher::on_batch(Time now, LinkId from, const wire::BatchView& batch, 
   positions_.request(now, *position, batch.last());
 }
 
+// An empty answer may refer to an earlier request that ReadAhead had shortened.
+bool PageFetcher::may_be_repeat(const wire::PastGive& last) {
+  if (request_->is_scan) return (last.flags & wire::past_more) != 0 && last.place <= scan_offset_;
+  return match_.take_mismatch() || (request_->is_answer_empty && output_.has_overflowed());
+}
+
 void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::PastGive& last) {
   const bool is_awaited = request_ && request_->link == from.id;
-  const bool has_no_news = !is_awaited || !std::exchange(request_->begins_with_news, {}).value_or(true);
-  if (!timer_.on_answer(now, from.id, has_no_news) || !is_awaited) return;
+  if (is_awaited && may_be_repeat(last) && timer_.take_repeat(from.id)) return;
+  timer_.on_answer(now, from.id);
+  if (!is_awaited) return;
   const Request answered = *std::exchange(request_, std::nullopt);
   const bool has_more = (last.flags & wire::past_more) != 0;
   timeouts_ = 0;

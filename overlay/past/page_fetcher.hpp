@@ -3,6 +3,7 @@
 // arrival order, and requests holes by stream from any replica. Holes go first.
 #pragma once
 
+#include "overlay/past/answer_match.hpp"
 #include "overlay/past/answer_timer.hpp"
 #include "overlay/past/reader_output.hpp"
 #include "overlay/past/replica_picker.hpp"
@@ -50,10 +51,10 @@ class PageFetcher {
     Time retry_at;  // The requested positions have this as their `request_at`.
     bool is_scan = false;
     bool is_answer_empty = true;
-    std::optional<bool> begins_with_news{};  // Empty until a batch of the answer has arrived.
   };
 
   void add_due_holes(Time now, Time retry_at, SpanWriter& spans);
+  [[nodiscard]] bool may_be_repeat(const wire::PastGive& last);
   [[nodiscard]] bool is_receiving() const {
     return request_ && is_answer_arriving(reader_.links, request_->link);
   }
@@ -64,6 +65,7 @@ class PageFetcher {
   ReaderOutput& output_;
   ReadWindow window_;
   AnswerTimer timer_;
+  AnswerMatch match_;
   std::optional<Request> request_;
   std::optional<LinkId> scanned_;
   std::uint64_t scan_offset_ = 0;  // 0: no scan runs.

@@ -118,6 +118,7 @@ Time PayloadFetcher::request(Time now, const StreamSet& streams, std::size_t buf
   SpanWriter writer{room};
   for (const StreamSpan& span : missing_spans(streams, buffer_max))
     if (!writer.add(span)) break;
+  match_.on_request(writer.written());
   window_.send(now, *asked_, {context_.tag, id_.raw(), 0, writer.written(), context_.where}, fx);
   return timeout_;
 }
@@ -167,6 +168,7 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastTell& te
       answer_has_news_ |= buffer_.add_expired(stream, {Seq{1}, span.from});
   }
   if (has_new_denial) expire_forgotten();
+  if (!tell.more) timer_.on_answer(now, from.id);
   if (!awaits(from.id)) return true;
   extend_timeout(now);
   const bool knows_key = !queue_.empty() && buffer_.key_of(queue_.front().stream);
@@ -189,13 +191,15 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
         parse_given_batch(context_.self, context_.topic, context_.signing, from, give, body, fx);
     if (!batch) return false;
     fx.count(Counter::events_pulled, batch->count);
+    if (awaits(from.id)) match_.on_batch(*batch);
     answer_has_news_ |=
         buffer_.add(tag_of_stream(batch->publisher, batch->incarnation), batch->first, {batch->last(), body});
   }
   answer_is_empty_ = answer_is_empty_ && body.size() == 0 && spans.empty();
   const bool is_last = (give.flags & wire::past_last) != 0;
-  const bool has_no_news = !awaits(from.id) || (!answer_has_news_ && !answer_is_empty_);
-  if ((is_last && !timer_.on_answer(now, from.id, has_no_news)) || !awaits(from.id)) return true;
+  if (is_last && awaits(from.id) && match_.take_mismatch() && timer_.take_repeat(from.id)) return true;
+  if (is_last) timer_.on_answer(now, from.id);
+  if (!awaits(from.id)) return true;
   window_.on_part(now, give);
   extend_timeout(now);
   if (is_last)

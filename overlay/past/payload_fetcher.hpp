@@ -4,6 +4,7 @@
 #pragma once
 
 #include "overlay/effects/self.hpp"
+#include "overlay/past/answer_match.hpp"
 #include "overlay/past/answer_timer.hpp"
 #include "overlay/past/config.hpp"
 #include "overlay/past/numbered_context.hpp"
@@ -66,6 +67,7 @@ class PayloadFetcher {
   PayloadBuffer& buffer_;
   ReadWindow window_{context_.config.budget};
   AnswerTimer timer_{2 * context_.config.again_after};
+  AnswerMatch match_;
   std::optional<LinkId> asked_;
   Time timeout_{}, pause_until_{};
   bool answer_has_news_ = false, answer_is_empty_ = true;

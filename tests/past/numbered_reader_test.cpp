@@ -132,6 +132,25 @@ class NumberedReading : public ::testing::Test, protected lab::ReplicaLab {
   std::optional<NumberedReader> reader;
 };
 
+TEST_F(NumberedReading, ASecondAnswerToARepeatedRequestCausesNoFurtherOne) {
+  begin();
+  number(1, 9, 1, 30);
+  numbers_end();
+  name({span(9, 0, 30)});
+  now += std::chrono::seconds{3};
+  turn();
+  give(9, 1, 10);
+  end_of_answer();
+  EXPECT_EQ(out(), "1-10=9:1");
+
+  give(9, 1, 10);
+  end_of_answer();
+  now += std::chrono::seconds{1};
+  turn();
+
+  EXPECT_TRUE(asked().empty());
+}
+
 TEST_F(NumberedReading, AnEmptyTopicIsLiveAtOnce) {
   begin();
   numbers_end();

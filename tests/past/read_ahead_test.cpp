@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // A history reader must not make a replica send the same events many times.
+#include "overlay/past/answer_timer.hpp"
 #include "overlay/wire/cause_namer.hpp"
 #include "tests/past/reader_lab.hpp"
 
@@ -148,6 +149,50 @@ TEST_F(SlowReplica, ItsAnswerToARepeatedRequestCausesNoFurtherOne) {
 
   answer(11);
   EXPECT_EQ(pass(seconds{1}), 1U);
+}
+
+TEST_F(SlowReplica, AScanGoesOnIfTheReplicaHasDroppedTheRepeatedRequest) {
+  begin();
+  tell({span(9, 0, 100)}, 1);
+  turn();
+  EXPECT_EQ(pass(seconds{3}), 2U);
+  give(9, 1, 10);
+  end_of_answer(wire::past_more, 11);
+  EXPECT_EQ(pass(seconds{1}), 1U);
+  live(9, 11, 10);
+
+  give(9, 11, 10);
+  end_of_answer(wire::past_more, 21);
+
+  EXPECT_EQ(asked().value_or(wire::PastRead{}).place, 21U);
+}
+
+TEST(AnswerTimer, ADroppedRequestDoesNotMakeAReplicaSlow) {
+  const LinkId first{1}, second{2};
+  AnswerTimer timer{seconds{2}};
+  timer.on_request(Time{seconds{1}}, first);
+  timer.on_timeout(first);
+  timer.on_request(Time{seconds{3}}, second);
+  timer.on_answer(Time{seconds{4}}, second);
+
+  timer.on_request(Time{seconds{20}}, first);
+  timer.on_answer(Time{seconds{21}}, first);
+
+  EXPECT_EQ(timer.timeout(first), seconds{2});
+}
+
+TEST(AnswerTimer, AnAnswerThatWasMistakenForARepeatCountsTheNextTime) {
+  const LinkId replica{1};
+  AnswerTimer timer{seconds{2}};
+  timer.on_request(Time{seconds{1}}, replica);
+  timer.on_timeout(replica);
+  timer.on_request(Time{seconds{3}}, replica);
+  EXPECT_TRUE(timer.take_repeat(replica));
+
+  timer.on_timeout(replica);
+  timer.on_request(Time{seconds{5}}, replica);
+
+  EXPECT_FALSE(timer.take_repeat(replica));
 }
 
 TEST_F(SlowReplica, GetsNoMoreTimeWhileItIsSilent) {
