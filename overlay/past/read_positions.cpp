@@ -124,6 +124,20 @@ void ReadPositions::advance(Time now, ReadPosition& position, Seq upto) {
   }
 }
 
+void ReadPositions::retry_lost(Time now) {
+  for (auto& [key, position] : positions_) {
+    if (position.first_lost == Seq{}) continue;
+    const bool was_behind = position.is_behind();
+    position.retried = position.done;
+    position.done = Seq{std::exchange(position.first_lost, {}).raw() - 1};
+    position.after_hole = {};
+    if (!was_behind && position.is_behind()) ++behind_;
+    with_hole_.emplace(position.key, &position);
+    position.missing_since = position.request_at = now;
+    reader_.wake(now);
+  }
+}
+
 void ReadPositions::resume_requests(Time now) {
   defers_requests_ = false;
   for (auto& [key, position] : positions_) request(now, position, position.known);

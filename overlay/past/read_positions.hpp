@@ -24,6 +24,8 @@ struct ReadPosition {
   Seq history_end;  // The reader is not live before it has reached this event.
   Seq after_hole;   // The lowest event that was seen above the hole, or 0.
   Seq searched;     // Holes up to here are as old as one that was lost.
+  Seq first_lost;   // The first event that the reader of an order channel has skipped as lost, or 0.
+  Seq retried;      // It has searched twice for the lost events up to here.
   Time missing_since = never;
   Time request_at = never;
   std::bitset<wire::voters_max> absent_at;  // These replicas have answered past_absent for the hole.
@@ -73,6 +75,8 @@ class ReadPositions {
   void learn(Time now, ReadPosition& position, Seq upto);
   void request(Time now, ReadPosition& position, Seq upto, Duration delay = {});
   void advance(Time now, ReadPosition& position, Seq upto);
+  // Goes back to the first lost event of each stream, once for each loss.
+  void retry_lost(Time now);
   // A scan of a replica's log will bring the known events.
   void defer_requests() { defers_requests_ = true; }
   void resume_requests(Time now);

@@ -111,6 +111,10 @@ void PastReader::on_known_number(Time now, std::uint64_t number) {
   if (!live() && parts_->starts.on_known_number(number)) state_.wake(now);
 }
 
+void PastReader::retry_lost(Time now) {
+  if (now - state_.lost_at >= state_.config.unsure_after) parts_->positions.retry_lost(now);
+}
+
 bool PastReader::on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx) {
   const auto replica = state_.set.index_of(from.peer);
   if (!replica || !parts_->starts.awaits(now, *replica)) return true;

@@ -52,6 +52,9 @@ class PastReader {
   // logs of a quorum have given. Call on_log_end() before each PastTell, with 0 if that names no end.
   void on_log_end(const PeerId& replica, std::uint64_t number);
   void on_known_number(Time now, std::uint64_t number);
+  // A reader of an order channel searches once more for the announcements that it skipped as lost some time
+  // ago. A leader that was out of reach then may have stored them since.
+  void retry_lost(Time now);
   // False: the message is malformed, or has an invalid signature.
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastTell& tell, Effects& fx);
   [[nodiscard]] bool on(Time now, const LinkInfo& from, const wire::PastGive& give, const EventRef& body,

@@ -34,6 +34,9 @@ void ReaderOutput::report_gap(Time now, ReadPosition& position, Seq upto, GapRea
   if (!reader_.inside)
     fx.deliver(GapNotice{reader_.tag, position.key.publisher, position.key.incarnation, next(position.done),
                          upto, reason, Order::fifo, reader_.id});
+  else if (reason == GapReason::lost && position.first_lost == Seq{} && upto > position.retried)
+    position.first_lost = next(position.done);
+  if (reason == GapReason::lost) reader_.lost_at = now;
   positions_.advance(now, position, upto);
   has_passed_loss_ = has_passed_loss_ || (reason == GapReason::lost && !buffered_.empty());
   causes_.on_advanced(position);

@@ -44,6 +44,7 @@ struct ReaderState : ReaderContext {
   bool is_resumed = false;  // The owner has set the positions, so `start` does not apply.
   bool is_bounded = false;  // It reads fixed spans, and no other stream.
   Time began_at{};
+  Time lost_at{};  // It has last skipped lost events at this time.
   Time due = never;
 
   void wake(Time at) { due = std::min(due, at); }

@@ -248,7 +248,8 @@ void HistoryReaders::start_numbered(Time now, TopicState& topic, Reading& readin
 void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std::uint64_t from,
                                   const PastStart& start, std::string where, std::uint64_t generation) {
   const auto is_unannounced = [&topic, id, from_minority = start.minority](Time at, std::uint64_t number) {
-    const Reading* numbers = topic.channel().readers.find(topic.readers.find_numbered(id)->channel_reader());
+    Reading* numbers = topic.channel().readers.find(topic.readers.find_numbered(id)->channel_reader());
+    if (numbers && !from_minority) numbers->reader.retry_lost(at);
     return from_minority ||
            (topic.has_all_announcements(at, number) && (!numbers || numbers->reader.behind() == 0));
   };
