@@ -17,7 +17,7 @@ void Heads::saw(Time now, StreamTag stream, Seq last, Bytes causes) {
   wire::Cause cause;
   while (reader.next(cause)) {
     if (repeats_) {
-      raise(now, cause);
+      raise(now, cause, true);
       continue;
     }
     const auto covered = std::ranges::lower_bound(heads_, cause.stream, {}, stream_of);
@@ -29,22 +29,26 @@ void Heads::saw(Time now, StreamTag stream, Seq last, Bytes causes) {
   raise(now, {stream, last});
 }
 
-void Heads::raise(Time now, const wire::Cause& cause) {
+void Heads::raise(Time now, const wire::Cause& cause, bool is_repeat) {
   const auto at = std::ranges::lower_bound(heads_, cause.stream, {}, stream_of);
   if (at == heads_.end() || at->cause.stream != cause.stream)
-    heads_.insert(at, {cause, now});
+    heads_.insert(at, {cause, now, is_repeat});
   else if (at->cause.seq < cause.seq)
-    *at = {cause, now};
+    *at = {cause, now, is_repeat};
+  else if (at->cause.seq == cause.seq && is_repeat)
+    at->is_repeat = true;
 }
 
 void Heads::published(Time now, StreamTag own, Seq last) {
   if (!repeats_) heads_.clear();
-  raise(now, {own, last});
+  for (Head& head : heads_) head.is_repeat = true;
+  raise(now, {own, last}, repeats_);
 }
 
 std::span<const wire::Cause> Heads::of_next(Time now, StreamTag own) {
   if (forget_after_ != Duration::max())
-    std::erase_if(heads_, [&](const Head& h) { return h.at + forget_after_ <= now; });
+    std::erase_if(heads_,
+                  [&](const Head& h) { return h.at + (h.is_repeat ? repeat_for : forget_after_) <= now; });
   if (heads_.size() > wire::causes_max) {
     std::vector<Time> times;
     for (const Head& h : heads_) times.push_back(h.at);

@@ -29,9 +29,7 @@ class Heads {
 
   explicit Heads(const Contract& contract)
       : repeats_{contract.reliability == Reliability::unreliable},
-        forget_after_{repeats_                                    ? repeat_for
-                      : contract.durability == Durability::memory ? forget_after(contract)
-                                                                  : Duration::max()} {}
+        forget_after_{contract.durability == Durability::memory ? forget_after(contract) : Duration::max()} {}
 
   // The stream was handed out up to `last`, of a batch with these causes (encoded).
   void saw(Time now, StreamTag stream, Seq last, Bytes causes);
@@ -46,8 +44,11 @@ class Heads {
   struct Head {
     wire::Cause cause;
     Time at{};
+    // A later event has named it. Otherwise it is a nearest cause, and outlasts `repeat_for`, because a
+    // delayed copy of it must not be delivered after the next event.
+    bool is_repeat = false;
   };
-  void raise(Time now, const wire::Cause& cause);
+  void raise(Time now, const wire::Cause& cause, bool is_repeat = false);
 
   std::vector<Head> heads_;  // by tag
   std::vector<wire::Cause> next_;

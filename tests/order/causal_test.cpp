@@ -396,6 +396,18 @@ TEST(Causal, AnUnreliableTopicNamesMoreThanTheNearest) {
   EXPECT_TRUE(lab.outlets.causes(lab.now, CausalLab::tag('m')).empty());
 }
 
+// A copy of the cause may still be on its way to another member.
+TEST(Causal, AnUnreliableTopicNamesItsNearestCausesAfterAPause) {
+  CausalLab lab{Reliability::unreliable};
+  lab.arrive("a1");
+  lab.arrive("b1", {"a1"});
+
+  lab.now += Heads::repeat_for;
+
+  EXPECT_TRUE(
+      std::ranges::equal(lab.outlets.causes(lab.now, CausalLab::tag('m')), CausalLab::causes({"b1"})));
+}
+
 TEST(Causal, NamesWhatOthersStillRetain) {
   CausalLab lab;
   lab.arrive("a1");
