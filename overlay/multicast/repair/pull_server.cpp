@@ -45,6 +45,17 @@ void name_publisher(const MulticastContext& context, const LossJudge& judge, Str
     fx.send(to.id, Flow::control, loose_page(context.tag), context.slabs.copy(entry->statement()));
 }
 
+// The requester may have seen a replica in memory end, and missed its restart. It would then take the
+// publisher's denial for the last one that it needs.
+void name_replicas(const MulticastContext& context, const PossibleHolders& holders, const LinkInfo& to,
+                   Effects& fx) {
+  if (!context.replicas || context.on_disk || context.to_all || to.leads_to_leaf()) return;
+  for (const PeerId& replica : context.replicas->voters())
+    if (const MemberRecord* entry = holders.entry_of(replica);
+        entry && !holders.has_ended(replica) && replica != to.peer && replica != context.self.id)
+      fx.send(to.id, Flow::control, loose_page(context.tag), context.slabs.copy(entry->statement()));
+}
+
 // The first events of a range, if this replica has only later ones. Without their denial, a LossJudge must
 // search for the end of the hole.
 std::optional<SeqRange> absent_head(const MulticastContext& context, StreamIndex stream, SeqRange range) {
@@ -90,6 +101,7 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
       return;
     }
     name_publisher(context_, judge_, stream, from, fx);
+    if (stream == context_.own_tag) name_replicas(context_, judge_.holders(), from, fx);
     if (missing.add(stream, upto, ranges)) return;
     flush_missing();
     static_cast<void>(missing.add(stream, upto, ranges));
