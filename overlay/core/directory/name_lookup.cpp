@@ -28,13 +28,6 @@ bool awaits_own_admission(const PeerContext& peer) {
   return own && own->is_storage_node() && own->seniority == 0;
 }
 
-// Such a node may have compared its directory only with other newcomers.
-bool needs_admitted_witness(const PeerContext& peer) {
-  const bool knows_no_topic = peer.self.role != NodeRole::storage &&
-                              (peer.self.flags & wire::flag_guest) == 0 && peer.directory.size() == 0;
-  return (knows_no_topic || awaits_own_admission(peer)) && !admitted_nodes(peer).empty();
-}
-
 bool has_genesis(Bytes statements) {
   for (wire::StatementView statement; !statements.empty() && wire::parse_statement(statements, statement);
        statements = statements.subspan(statement.whole.size()))
@@ -43,6 +36,15 @@ bool has_genesis(Bytes statements) {
 }
 
 }  // namespace
+
+// Such a node may have compared its directory only with other newcomers. A topic that it learns of later may
+// be from one of those too, so only the answer of an admitted node ends the need.
+bool NameLookup::needs_admitted_witness() {
+  if (peer_.self.role != NodeRole::storage && (peer_.self.flags & wire::flag_guest) == 0 &&
+      peer_.directory.size() == 0)
+    is_newcomer_ = true;
+  return (is_newcomer_ || awaits_own_admission(peer_)) && !admitted_nodes(peer_).empty();
+}
 
 NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
   Lookup lookup{now, now + peer_.config.name_lookup_within, ++last_token_};
@@ -55,7 +57,7 @@ NameLookup::Lookup NameLookup::start(Time now, std::string_view name) {
   // After restarts, a small overlay can be linked before its nodes are neighbours again.
   for (const LinkInfo& link : peer_.links.all())
     if (lookup.unanswered.size() < nodes_asked && (link.flags & wire::flag_guest) == 0) ask(&link);
-  if (needs_admitted_witness(peer_)) {
+  if (needs_admitted_witness()) {
     const std::vector<const NodeEntry*> nodes = admitted_nodes(peer_);
     const auto linked =
         std::ranges::find_if(nodes, [&](const NodeEntry* node) { return peer_.links.find(node->id); });
@@ -144,7 +146,7 @@ NameLookup::Outcome NameLookup::advance(Time now, std::string_view name) {
     return {};
   }
   // The admission or the failure of the other nodes ends this wait.
-  if (!lookup.has_admitted_answer && !lookup.is_blind && needs_admitted_witness(peer_)) {
+  if (!lookup.has_admitted_answer && !lookup.is_blind && needs_admitted_witness()) {
     if (now >= lookup.until) lookup = start(now, name);
     return {};
   }
@@ -247,8 +249,10 @@ void NameLookup::on(Time now, const LinkInfo& from, const wire::NameAnswer& mess
       std::ranges::find(lookups_, message.token, [](const auto& entry) { return entry.second.token; });
   if (at == lookups_.end() || std::erase(at->second.unanswered, from.id) == 0) return;
   at->second.answered.push_back(from.peer);
-  if (const NodeEntry* node = peer_.nodes.find(from.peer); node && node->seniority > 0)
+  if (const NodeEntry* node = peer_.nodes.find(from.peer); node && node->seniority > 0) {
     at->second.has_admitted_answer = true;
+    is_newcomer_ = false;
+  }
   at->second.blind_answers += (from.flags & wire::flag_guest) != 0 || from.peer_reach != 0 ? 1 : 0;
   const auto lives = peer_.directory.lives(at->first);
   wire::TopicNames names;

@@ -74,6 +74,7 @@ class NameLookup {
   [[nodiscard]] LookupState poll_parent(Time now, std::string_view name, Time since);
   [[nodiscard]] Outcome poll_neighbours(Time now, std::string_view name, Time since);
   [[nodiscard]] Outcome advance(Time now, std::string_view name);
+  [[nodiscard]] bool needs_admitted_witness();
   [[nodiscard]] bool awaits_answers(Time now, const Lookup& lookup) const;
   [[nodiscard]] bool is_undecided(std::string_view name, const Lookup& lookup) const;
 
@@ -83,6 +84,7 @@ class NameLookup {
   std::map<std::string, Lookup, std::less<>> lookups_;
   std::map<std::string, std::vector<Question>> questions_;
   std::uint32_t last_token_ = 0;
+  bool is_newcomer_ = false;  // It knew no topic at a lookup, and no admitted node has answered since.
 };
 
 }  // namespace boato
