@@ -16,22 +16,6 @@ namespace {
 constexpr std::size_t announcement_bytes_max = std::size_t{16} << 10;
 constexpr std::size_t repeated_runs_max = 64;
 
-// While this voter's disk lacks announcements, a quorum may lack them too, and their sender may fail. The
-// voter then keeps the runs that it has seen announced. As the leader, it announces them once more.
-bool keeps_announced(Ordering& o) {
-  const TopicState& channel = o.channel();
-  if (!channel.on_disk() || !channel.replica()) return false;
-  const bool has_failed = channel.replication->catch_up->wants_any();
-  if (!has_failed) o.has_announced_unstored = false;
-  if (o.has_announced_unstored || o.voter()->committed().size() > repeated_runs_max) return false;
-  if (o.voter()->is_leader()) {
-    o.has_announced_unstored = has_failed;
-    return has_failed;
-  }
-  const auto is_writing = [](const KeptStream& stream) { return !stream.in_flight.empty(); };
-  return has_failed || std::ranges::any_of(channel.replication->holder->kept().all(), is_writing);
-}
-
 // Removes the committed runs that the order channel has already carried.
 void discard_announced(Ordering& o) {
   OrderVoter& voter = *o.voter();
@@ -106,10 +90,8 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   // A restarted voter gets the log at once, but repair would find the missing payloads only later. Their last
   // holder could fail in that time.
   if (const auto lacks = o.voter()->missing_payload()) fetch_payload(now, topic, lacks->first, lacks->second);
-  const bool keeps_runs = keeps_announced(o);
-  if (!keeps_runs) discard_announced(o);
-  const std::vector<OrderedRun> runs =
-      keeps_runs && !o.voter()->is_leader() ? std::vector<OrderedRun>{} : runs_to_announce(o);
+  discard_announced(o);
+  const std::vector<OrderedRun> runs = runs_to_announce(o);
   o.voter()->consume(runs.size());
   const std::size_t urgent = o.voter()->records().size();
   o.voter()->store_commit();  // It shares the write of the announcement.

@@ -59,7 +59,6 @@ class Ordering {
   [[nodiscard]] Time next_deadline() const;
 
   AnnouncedRuns announced;
-  bool has_announced_unstored = false;  // It has led since its store began to lack announcements.
   EarlyRuns early;
   ConditionScan scan;
   std::optional<LogRebuilder> rebuilder;
