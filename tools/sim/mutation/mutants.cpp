@@ -186,7 +186,7 @@ const std::vector<PlantedFault>& planted_faults() {
       {563, "uniform", "a missed commit notice is not requested", "uniform-joiners", 0},
       {1801, "queue", "an expired lease stays valid", "queues", 1},
       {1802, "queue", "a checkpoint releases what is not forwarded", "queues", 1},
-      {1803, "queue", "a snapshot omits the returned messages", "queues", 22},
+      {1803, "queue", "a snapshot omits the returned messages", "queues", 9},
       {1804, "queue", "a forwarded message is taken twice", "queues", 1},
       {1805, "queue", "an expiry from before an extension counts", "queues", 1},
       {1806, "queue", "two messages of one key are leased together", "queues", 1},
