@@ -42,6 +42,7 @@ class CausalHistory : public lab::Reading {
   void list_streams() {
     begin();
     std::vector<StreamSpan> all;
+    all.reserve(publishers);
     for (std::uint8_t i = 0; i < publishers; ++i)
       all.push_back(span(static_cast<std::uint8_t>(first_publisher + i), 0, stream_events));
     tell(all);
