@@ -3,8 +3,8 @@
 //
 // A replica answers stream by stream. Where the streams depend on each other, the reader can deliver only the
 // first events of a page, and drops those that it cannot buffer. A request therefore has as many events as
-// were delivered after the previous one, or twice as many if all of them were. This bounds the wasted bytes
-// by the delivered ones.
+// were delivered after the previous one, or twice as many if all of them were. The reader thus drops about
+// as many events as it delivers, at most.
 #pragma once
 
 #include "overlay/stream/stream.hpp"

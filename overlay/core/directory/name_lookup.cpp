@@ -37,7 +37,7 @@ bool has_genesis(Bytes statements) {
 
 }  // namespace
 
-// Such a node may have compared its directory only with other newcomers. A topic that it learns of later may
+// A new node may have compared its directory only with other newcomers. A topic that it learns of later may
 // be from one of those too, so only the answer of an admitted node ends the need.
 bool NameLookup::needs_admitted_witness() {
   if (peer_.self.role != NodeRole::storage && (peer_.self.flags & wire::flag_guest) == 0 &&
