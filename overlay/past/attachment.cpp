@@ -121,6 +121,7 @@ bool Attachment::on(Time now, const LinkInfo& from, const wire::CursorTell& tell
     return true;
   }
   if (state_ == State::doubting) return true;
+  voter.was_unlinked = false;
   if (tell.attach == owner_.attach) voter.saved = std::max(voter.saved, std::min(tell.version, version_));
   if (saved() >= start_version_) start_version_ = 0;
   if (state_ == State::taking && saved() > 0) {
@@ -175,6 +176,7 @@ void Attachment::on_link_down(Time now, const PeerId& peer) {
   const auto index = context_.set.index_of(peer);
   if (!index) return;
   voters_[*index].asked = 0;
+  voters_[*index].was_unlinked = true;
   voters_[*index].ask_at = now;
   due_ = std::min(due_, now);
 }

@@ -91,6 +91,7 @@ class Attachment {
     std::uint64_t saved = 0;  // has on disk
     std::uint64_t asked = 0;  // was sent
     bool forgot = false;
+    bool was_unlinked = false;  // Its notice of a successor may have been lost with the link.
     Time ask_at{};
     std::uint8_t unanswered = 0;
   };
@@ -98,7 +99,7 @@ class Attachment {
   [[nodiscard]] bool idle(const Voter& voter) const {
     if (dropping()) return voter.forgot;
     if (state_ == State::doubting) return false;
-    return state_ == State::looking ? voter.told : voter.saved >= version_;
+    return state_ == State::looking ? voter.told : voter.saved >= version_ && !voter.was_unlinked;
   }
   [[nodiscard]] bool dropping() const { return forgets_ && state_ == State::attached; }
   void join(const StreamSpan& span, std::uint64_t version);

@@ -99,5 +99,23 @@ TEST_F(AttachmentTest, ItStaysInDoubtWhileTooFewReplicasAnswer) {
   EXPECT_TRUE(cursor.doubts());
 }
 
+TEST_F(AttachmentTest, AsksAReplicaAgainWhoseLinkWasLost) {
+  hear(4, wire::CursorVerb::save, number, self.id);
+  const auto requests = [&] {
+    wait(2 * config.again_after);
+    cursor.on_link_up(now);
+    cursor.on_deadline(now, fx);
+    const std::size_t count = fx.sends().size();
+    fx.clear();
+    return count;
+  };
+  ASSERT_EQ(requests(), 0U);
+
+  cursor.on_link_down(now, peer(2));
+  EXPECT_EQ(requests(), 1U) << "the link may have lost the notice of a successor";
+  hear(2, wire::CursorVerb::save, number, self.id);
+  EXPECT_EQ(requests(), 0U);
+}
+
 }  // namespace
 }  // namespace boato
