@@ -59,6 +59,14 @@ Bytes target_of(const EventView& event) {
   return decode_ext(event.ext, ext) ? ext.target : Bytes{};
 }
 
+Target target_of_batch(const BatchView& batch) {
+  EventCursor cursor{batch.events};
+  EventView first;
+  Target target;
+  if (cursor.next(first)) static_cast<void>(parse_target(target_of(first), target));
+  return target;
+}
+
 bool all_for_some(const BatchView& batch) {
   EventCursor cursor{batch.events};
   for (EventView event; cursor.next(event);)

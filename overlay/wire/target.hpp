@@ -48,6 +48,8 @@ struct Target {
 // As it stands in the event; empty: it is for everybody. Extras that are malformed have none: no receiver
 // takes such an event.
 [[nodiscard]] Bytes target_of(const EventView& event);
+// The target of the first event, which all events of a batch for one member share. Empty if it has none.
+[[nodiscard]] Target target_of_batch(const BatchView& batch);
 // Whether every event of a batch that parses has a target; and whether its first one has, at hardly any cost.
 [[nodiscard]] bool all_for_some(const BatchView& batch);
 [[nodiscard]] bool begins_for_some(Bytes batch);

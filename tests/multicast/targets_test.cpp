@@ -165,6 +165,25 @@ TEST_F(Targets, WhoDoesNotTakeAnEventForAnyoneIsTold) {
   EXPECT_THAT(who_got("four"), ElementsAre(4));
 }
 
+TEST_F(Targets, AMemberThatWaitsForAnEarlierEventPassesAnAnycastOn) {
+  gather(8);
+  lab->drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 3 && (kind == wire::Kind::cast || kind == wire::Kind::repair);
+  };
+  publish({}, "all");
+  lab->pass(milliseconds{5});
+  publish_to({3, 4}, "any");
+  publish_to({3}, "last candidate");
+  lab->pass(milliseconds{5});
+  const auto is_untaken = [](const TopicNotice& notice) { return notice.kind == TopicNotice::Kind::untaken; };
+  EXPECT_EQ(std::ranges::count_if(lab->at(0).notices, is_untaken), 1);
+
+  lab->drop = {};
+  lab->pass(seconds{10});
+  EXPECT_THAT(got(3), ElementsAre("all", "last candidate"));
+  for (const GapNotice& gap : lab->at(3).gaps) EXPECT_EQ(gap.reason, GapReason::not_for_you);
+}
+
 TEST_F(Targets, ReceiversChooseInTopicsThatGoToAll) {
   Contract causal;
   causal.order = Order::causal;

@@ -63,7 +63,8 @@ TopicState::TopicState(const World& world, const TopicRecord& record, TopicSlot 
                                  wire::is_decided(record.contract),
                                  record.contract.durability == Durability::disk,
                                  record.contract.retain_for,
-                                 record.contract.signing},
+                                 record.contract.signing,
+                                 record.contract.order != Order::none},
                 world.casts, rng.fork("multicast")} {
   multicast.set_first_waiting([this](StreamIndex stream) { return delivery.first_waiting(stream); });
   if (lists_ended())

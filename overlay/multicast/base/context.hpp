@@ -44,6 +44,7 @@ struct MulticastContext {
   bool on_disk = false;                        // the replicas keep their events over a restart
   Duration retain_for{0};                      // the age limit of the contract; 0: none
   Signing signing = Signing::publisher;
+  bool fifo = false;          // An event waits for the earlier ones of its stream.
   mutable SiteRings rings{};  // read it through sites()
   // The delivery queues must be told which events were filtered, because other streams wait for them.
   [[nodiscard]] bool ordered() const { return causal || decided; }

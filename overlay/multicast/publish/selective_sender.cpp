@@ -9,18 +9,6 @@
 #include <utility>
 
 namespace boato {
-namespace {
-
-// All events of a batch have the same target.
-wire::Target target_of_batch(const wire::BatchView& batch) {
-  wire::EventCursor cursor{batch.events};
-  wire::EventView first;
-  wire::Target target;
-  if (cursor.next(first)) static_cast<void>(wire::parse_target(wire::target_of(first), target));
-  return target;
-}
-
-}  // namespace
 
 bool SelectiveSender::send(Time now, const CachedBatch& cached, Effects& fx) {
   const auto portions = router_.choose(now, cached.bytes);
@@ -33,7 +21,7 @@ bool SelectiveSender::send(Time now, const CachedBatch& cached, Effects& fx) {
   duty.flags = log_.cast_flags(cached.first);
   const std::span<const Recipient> list = portions->front().members;
   const wire::Target target = context_.basic() && wire::begins_for_some(cached.bytes.bytes())
-                                  ? target_of_batch(batch)
+                                  ? wire::target_of_batch(batch)
                                   : wire::Target{};
   if (portions->size() > 1)
     send_divided(now, batch, duty, *portions, fx);
@@ -88,7 +76,7 @@ void SelectiveSender::send_direct(Time now, const wire::BatchView& batch, Duty d
 
 void SelectiveSender::on_direct_failed(Time now, Duty duty, Effects& fx) {
   const wire::BatchView batch = wire::view_of(duty.batch.bytes());
-  const wire::Target target = target_of_batch(batch);
+  const wire::Target target = wire::target_of_batch(batch);
   if (target.count() < 2) {
     duty.in_person = false;
     return courier_.take_over(now, duty, context_.self.id, fx);

@@ -6,6 +6,7 @@
 #include "overlay/multicast/base/mutants.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/wire/placeholder.hpp"
+#include "overlay/wire/target.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -51,7 +52,24 @@ BatchIntake::Outcome BatchIntake::receive(Time now, const LinkInfo& from, const 
   // Neighbours may have advertised the stream before this first batch of it arrived.
   if (place.heard > Seq{} && !receives_subset(context_, stream) && participation_.started())
     puller_.rumoured(now, stream, place.heard, from.id);
+  if (listed && is_blocked_anycast(from)) {
+    voucher_.on_refused(now, stream, batch.last());
+    return Outcome::declined;
+  }
   return account(now, from, listed != nullptr, fx);
+}
+
+// The acknowledgement of such an event is its receipt. Behind a hole, the event could wait for as long as the
+// retention, and would be lost with this process. The last candidate takes it all the same, and so does a
+// replica, which must store it in any case.
+bool BatchIntake::is_blocked_anycast(const LinkInfo& from) const {
+  const wire::BatchView& batch = current_.batch;
+  if (next(context_.streams[current_.stream].frontier()) >= batch.first || !context_.fifo ||
+      !context_.basic() || context_.kept || !participation_.started() || from.peer != batch.publisher ||
+      is_known())
+    return false;
+  const wire::Target target = wire::target_of_batch(batch);
+  return target.count() > 1 && target.key(0) == context_.self.id;
 }
 
 bool BatchIntake::validate(const LinkInfo& from, const EventRef& bytes, std::uint8_t hops, Effects& fx,

@@ -32,6 +32,7 @@ class BatchIntake {
     fresh,      // The batch has new events.
     duplicate,  // All its events were accounted for.
     dropped,    // The batch is valid, but this member does not keep it.
+    declined,   // It is for any one member, and would have to wait here. Its publisher tries the next member.
     invalid,    // The batch is malformed or forged, and the link is closed.
   };
 
@@ -82,6 +83,7 @@ class BatchIntake {
   [[nodiscard]] bool is_known() const;
   [[nodiscard]] bool may_be_retired();
   [[nodiscard]] bool is_beyond_history_window() const;
+  [[nodiscard]] bool is_blocked_anycast(const LinkInfo& from) const;
   void announce_if_large(Time now, Effects& fx);
   [[nodiscard]] Outcome account(Time now, const LinkInfo& from, bool listed, Effects& fx);
   void track_holes(Time now, LinkId from, bool listed);

@@ -11,6 +11,7 @@
 #include "overlay/wire/preview.hpp"
 
 #include <algorithm>
+#include <optional>
 
 namespace boato {
 
@@ -42,34 +43,31 @@ const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::Cast& c
 
 const Arrived* CastRelay::on(Time now, const LinkInfo& from, const wire::CastTo& cast, const EventRef& bytes,
                              Effects& fx) {
-  const bool is_well_formed = read_recipients(cast.recipients, recipients_);
-  const auto is_other = [own = name_of(context_.own_place())](const Recipient& entry) {
-    return entry.name != own;
-  };
-  acknowledge(now, from, cast.number, cast.flags, bytes,
-              is_well_formed && std::ranges::any_of(recipients_, is_other), fx);
-  if (!is_well_formed) {
+  if (!read_recipients(cast.recipients, recipients_)) {
     refuse_malformed(context_, from, fx);
-    return nullptr;
-  }
-  if (cast.hops >= wire::selective_hops_max) {
-    drop_at_hop_limit(context_, from, fx);
     return nullptr;
   }
   const auto hops = static_cast<std::uint8_t>(cast.hops + 1);
   const std::uint64_t own_name = name_of(context_.own_place());
   const wire::BatchView& batch = intake_.current().batch;
-  Outcome outcome = Outcome::invalid;
+  std::optional<Recipient> self;
   if (const auto at = std::ranges::lower_bound(recipients_, own_name, {}, &Recipient::name);
       at != recipients_.end() && at->name == own_name) {
-    const Recipient self = *at;
+    self = *at;
     recipients_.erase(at);
-    outcome = receive(now, from, bytes, hops, fx, &self);
+  }
+  Outcome outcome = Outcome::invalid;
+  if (cast.hops >= wire::selective_hops_max) {
+    drop_at_hop_limit(context_, from, fx);
+  } else if (self) {
+    outcome = receive(now, from, bytes, hops, fx, &*self);
   } else if (intake_.validate(from, bytes, hops, fx)) {
     // This member is not listed, and only carries the batch toward its recipients.
     outcome = Outcome::dropped;
     fx.count(Counter::events_carried, batch.count);
   }
+  acknowledge(now, from, cast.number, cast.flags, bytes, !recipients_.empty(), fx,
+              outcome == Outcome::declined);
   if (outcome == Outcome::invalid) return nullptr;
   if (!recipients_.empty() && !context_.has_sponsor() && intake_.verify_for_forwarding(from, outcome, fx)) {
     courier_.bring(now, recipients_, make_duty(context_, bytes, hops), batch.publisher, fx);
@@ -134,14 +132,14 @@ CastRelay::Outcome CastRelay::receive(Time now, const LinkInfo& from, const Even
 }
 
 void CastRelay::acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, std::uint8_t flags,
-                            const EventRef& bytes, bool has_duty, Effects& fx) {
+                            const EventRef& bytes, bool has_duty, Effects& fx, bool is_declined) {
   fx.count(Counter::casts_received);
   // A placeholder cannot be forwarded, and a publisher outside the roster needs a member that forwards.
   const auto header = wire::parse_header(bytes.bytes());
   const bool cannot_forward =
       header && wire::is_placeholder(*header) && (has_duty || !context_.roster.find(from.peer));
   // Only a member of an earlier release asks a leaf to forward.
-  if (cannot_forward || (has_duty && context_.has_sponsor()) || must_decline(from, bytes) ||
+  if (is_declined || cannot_forward || (has_duty && context_.has_sponsor()) || must_decline(from, bytes) ||
       is_dead_end_for(context_, from, now))
     ledger_.declined(from.id, cast, fx);
   else

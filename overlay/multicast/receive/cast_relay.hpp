@@ -44,7 +44,7 @@ class CastRelay {
   using Outcome = BatchIntake::Outcome;
 
   void acknowledge(Time now, const LinkInfo& from, std::uint64_t cast, std::uint8_t flags,
-                   const EventRef& bytes, bool has_duty, Effects& fx);
+                   const EventRef& bytes, bool has_duty, Effects& fx, bool is_declined = false);
   [[nodiscard]] bool must_decline(const LinkInfo& from, const EventRef& bytes) const;
   [[nodiscard]] Outcome receive(Time now, const LinkInfo& from, const EventRef& bytes, std::uint8_t hops,
                                 Effects& fx, const Recipient* listed = nullptr);
