@@ -126,6 +126,7 @@ bool CatchUp::is_met(StreamTag stream, const Need& need) const {
 bool CatchUp::take_cached(Time now, StreamTag stream, std::span<const SeqRange> runs, Effects& fx) {
   const auto index = context_.streams.find(stream);
   const std::size_t writing = stored(stream).in_flight.size();
+  context_.log.retry_unstored(now, stream, context_.journal);
   // Events above the first hole could be refused again.
   Seq wanted = runs.front().first;
   if (index)

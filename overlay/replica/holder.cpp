@@ -107,6 +107,7 @@ void Holder::ask(Time now, KeptStream& kept, const wire::BatchView& batch, const
   // A stored piece that `stored` has no room to record would conflict with its whole batch for ever.
   const bool may_be_forgotten = batch.total() > batch.count && range.first > next(kept.stored.frontier()) &&
                                 kept.stored.above().size() + kept.in_flight.size() >= RangeSet::ranges_max;
+  if (context_.deferred) unstored_.add(kept.tag, range, bytes);
   if (may_be_forgotten || !journal.has_room(log_))
     return context_.on_unstored(now, kept.tag, range.last, false);
   kept.in_flight.push_back(range);
@@ -142,6 +143,18 @@ std::vector<SeqRange> Holder::missing(const KeptStream& kept, SeqRange range) {
   }
   std::ranges::sort(runs, {}, &SeqRange::first);
   return runs;
+}
+
+void Holder::retry_unstored(Time now, StreamTag tag, Journal& journal) {
+  KeptStream& kept = *kept_.find(tag);
+  for (const EventRef& bytes : unstored_.take(tag)) {
+    const wire::BatchView batch = wire::view_of(bytes.bytes());
+    const SeqRange range{batch.first, batch.last()};
+    if (kept.in_hands(range))
+      unstored_.add(tag, range, bytes);
+    else if (!kept.stored.accounted(range))
+      ask(now, kept, batch, bytes, journal);
+  }
 }
 
 // The store takes no number twice.
@@ -208,9 +221,10 @@ void Holder::on_stored(Time now, const Journal::Asked& asked, std::optional<Refu
       kept->in_flight.erase(i);
       break;
     }
+  // Of a conflict, what was there first stays.
+  const bool may_fit_later = refused == Refusal::disk_full || refused == Refusal::too_many_holes;
+  if (!may_fit_later) unstored_.remove(asked.stream, asked.range);
   if (refused && !BOATO_MUTANT(403)) {  // 403: what a full disk refused counts as held
-                                        // Of a conflict, what was there first stays.
-    const bool may_fit_later = *refused == Refusal::disk_full || *refused == Refusal::too_many_holes;
     return context_.on_unstored(
         now, asked.stream, may_fit_later ? asked.range.last : Seq{},
         *refused != Refusal::too_many_holes || asked.range.first <= next(kept->stored.frontier()));

@@ -15,6 +15,7 @@
 #include "overlay/replica/journal.hpp"
 #include "overlay/replica/repeat_check.hpp"
 #include "overlay/replica/stored.hpp"
+#include "overlay/replica/unstored_batches.hpp"
 #include "overlay/stream/divider.hpp"
 #include "overlay/stream/event_cache.hpp"
 #include "overlay/stream/kept_streams.hpp"
@@ -73,6 +74,8 @@ class Holder {
   // kept unless that was done.
   void keep(Time now, StreamTag tag, const wire::BatchView& batch, const EventRef& bytes, Journal& journal,
             Effects& fx);
+  // Writes the announcements again that the store has refused, or has had no room for.
+  void retry_unstored(Time now, StreamTag tag, Journal& journal);
   // Adds a stream without events. False: there is no room for it.
   bool add_stream(StreamTag tag, const StreamKey& key);
   // Stores a batch from below the floor, if it has the last value of a key.
@@ -199,6 +202,7 @@ class Holder {
   const LogSlot log_;
   KeptStreams kept_;
   RepeatCheck repeats_;
+  UnstoredBatches unstored_;             // only of an order channel on disk
   std::vector<Checkpoint> checkpoints_;  // whose numbers are not known, oldest first
   std::vector<LinkId> reading_;
   std::vector<EndedEntry> listing_;
