@@ -42,19 +42,20 @@ std::optional<StreamKey> PossibleHolders::publisher_of(StreamTag stream) const {
 }
 
 bool PossibleHolders::may_run(const StreamKey& process) const {
+  // The events of a restarted publisher can arrive without its new entry.
+  if (const MemberRecord* entry = entry_of(process.publisher);
+      entry && entry->incarnation < process.incarnation) {
+    const LinkInfo* link = context_.links.find(process.publisher);
+    return link ? link->incarnation == process.incarnation : !was_reported_ended(process.publisher);
+  }
   const Gone* gone = context_.roster.find_gone(process.publisher);
   if (!gone) return publisher_is_present(context_.roster, context_.links, process);
-  // The events of a restarted publisher can arrive without its new entry.
-  if (const LinkInfo* link = context_.links.find(process.publisher);
-      gone->last->incarnation < process.incarnation)
-    return link ? link->incarnation == process.incarnation
-                : std::ranges::count(ended_, process.publisher) == 0;
   return gone->last->incarnation == process.incarnation && !has_ended(process.publisher);
 }
 
 bool PossibleHolders::has_ended(const PeerId& peer) const {
   if (context_.roster.find(peer)) return false;
-  if (std::ranges::count(ended_, peer) > 0) return true;
+  if (was_reported_ended(peer)) return true;
   const Gone* gone = context_.roster.find_gone(peer);
   const LinkInfo* link = context_.links.find(peer);
   return gone && ((gone->last->flags & wire::flag_leaving) != 0 ||
@@ -71,9 +72,17 @@ void PossibleHolders::on_ended(const PeerId& peer) {
   const auto is_unknown = [&](const PeerId& id) {
     return !entry_of(id) && !(context_.replicas && context_.replicas->has(id));
   };
-  if (is_unknown(peer) || std::ranges::count(ended_, peer) > 0) return;
-  std::erase_if(ended_, is_unknown);
-  ended_.push_back(peer);
+  if (is_unknown(peer) || was_reported_ended(peer)) return;
+  std::erase_if(ended_, [&](const auto& each) { return is_unknown(each.first); });
+  const MemberRecord* entry = entry_of(peer);
+  ended_[peer] = entry ? std::optional{entry->incarnation} : std::nullopt;
+}
+
+bool PossibleHolders::was_reported_ended(const PeerId& peer) const {
+  const auto report = ended_.find(peer);
+  if (report == ended_.end()) return false;
+  const MemberRecord* entry = entry_of(peer);
+  return !entry || entry->incarnation == report->second.value_or(entry->incarnation);
 }
 
 }  // namespace boato

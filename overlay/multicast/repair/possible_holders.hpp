@@ -6,6 +6,7 @@
 
 #include "overlay/multicast/base/context.hpp"
 
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -29,11 +30,14 @@ class PossibleHolders {
   [[nodiscard]] const MemberRecord* entry_of(const PeerId& peer) const;
 
   void on_ended(const PeerId& peer);
-  void on_alive(const PeerId& peer) { std::erase(ended_, peer); }
+  void on_alive(const PeerId& peer) { ended_.erase(peer); }
 
  private:
+  // The peer was reported as ended, and has shown no later entry since.
+  [[nodiscard]] bool was_reported_ended(const PeerId& peer) const;
+
   const MulticastContext& context_;
-  std::vector<PeerId> ended_;
+  std::map<PeerId, std::optional<Incarnation>> ended_;  // with the incarnation of its entry at that time
 };
 
 }  // namespace boato
