@@ -123,11 +123,16 @@ bool LossJudge::may_deny(Time now, StreamTag stream, Seq last) const {
   if (const auto search = inquiries_.find({stream});
       !kept && search != inquiries_.end() && now - search->second.since < context_.config.search_least / 2)
     return false;
-  if (!kept || context_.decided || context_.to_all || last <= kept->stored.frontier()) return true;
-  // A restarted replica does not know which of its former members have ended.
+  return !awaits_unknown_publisher(now, stream, last);
+}
+
+// A restarted replica does not know which of its former members have ended.
+bool LossJudge::awaits_unknown_publisher(Time now, StreamTag stream, Seq last) const {
+  const KeptStream* kept = is_disk_replica() ? context_.kept->find(stream) : nullptr;
+  if (!kept || context_.decided || context_.to_all || last <= kept->stored.frontier()) return false;
   const PeerId& publisher = kept->key.publisher;
-  return holders_.entry_of(publisher) || context_.links.find(publisher) ||
-         now - std::min(now, opened_at_) >= holders_.horizon();
+  return !holders_.entry_of(publisher) && !context_.links.find(publisher) &&
+         now - std::min(now, opened_at_) < holders_.horizon();
 }
 
 bool LossJudge::awaits_leaf(StreamTag stream, Seq last) const {
@@ -342,9 +347,11 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
     const bool others_deny = context_.replicas->size() > 1 &&
                              std::ranges::all_of(context_.replicas->voters(), has_denied) &&
                              !(publisher && holders_.may_run(*publisher));
-    if (inquiry.subject.kind == Kind::stored && is_intact() && !others_deny &&
-        !may_deny(now, inquiry.subject.stream, inquiry.first))
-      denied = {};
+    const bool abstains = inquiry.subject.kind == Kind::stored
+                              ? !may_deny(now, inquiry.subject.stream, inquiry.first)
+                              : inquiry.subject.is_repair() &&
+                                    awaits_unknown_publisher(now, inquiry.subject.stream, inquiry.first);
+    if (abstains && is_intact() && !others_deny) denied = {};
     std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers), [&](const PeerId& replica) {
       return replica != context_.self.id && std::ranges::count(peers, replica) == 0;
     });

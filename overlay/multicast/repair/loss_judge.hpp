@@ -125,6 +125,7 @@ class LossJudge {
   [[nodiscard]] HaveEntry missing(const Inquiry& inquiry, Seq after) const;
   [[nodiscard]] std::vector<PeerId> required_peers(Time now, Inquiry& inquiry) const;
   [[nodiscard]] bool may_know_publisher(const Inquiry& inquiry, const PeerId& replica) const;
+  [[nodiscard]] bool awaits_unknown_publisher(Time now, StreamTag stream, Seq last) const;
   [[nodiscard]] Seq denied_by_disks(const Inquiry& inquiry) const;
   [[nodiscard]] bool is_denied_by(const PeerId& publisher, StreamTag stream, Seq last) const;
   void advance(Time now, Inquiry& inquiry, Requests& requests, Effects& fx);
