@@ -395,8 +395,8 @@ std::map<StreamTag, SeqRange> CatchUp::stubborn_holes() const {
     const Need& need = entry.second;
     if (need.tries < 3 || need.is_refused || is_met(entry.first, need)) continue;
     stored(entry.first).stored.each_hole({Seq{1}, need.upto}, [&](SeqRange hole) {
-      holes.emplace(entry.first, hole);
-      return false;
+      holes.emplace(entry.first, hole).first->second.last = hole.last;
+      return true;
     });
   }
   return holes;

@@ -66,7 +66,7 @@ class CatchUp {
   // The store has all events up to here that any of the peers can supply.
   [[nodiscard]] bool has_all_of(std::span<const PeerId> peers, StreamTag stream, Seq upto) const;
   [[nodiscard]] bool wants(StreamTag stream) const { return needs_.contains(stream); }
-  // The first hole of each stream that several requests have not filled.
+  // For each stream whose holes several requests have not filled, the range from the first hole to the last.
   [[nodiscard]] std::map<StreamTag, SeqRange> stubborn_holes() const;
   [[nodiscard]] Progress progress() const;
 

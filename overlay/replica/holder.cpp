@@ -293,7 +293,10 @@ void Holder::on_damage(StreamTag tag, std::vector<SeqRange> damaged) {
 void Holder::skip_lost(StreamTag tag, Seq upto) {
   KeptStream& kept = *kept_.find(tag);
   if (kept.is_loading || !kept.in_flight.empty() || kept.expiring > kept.stored.frontier()) return;
-  kept.lost.push_back({next(kept.stored.frontier()), upto});
+  kept.stored.each_hole({Seq{1}, upto}, [&](SeqRange hole) {
+    kept.lost.push_back(hole);
+    return true;
+  });
   give_up(tag, kept.key, upto);
 }
 

@@ -87,7 +87,7 @@ class Holder {
   [[nodiscard]] static std::vector<SeqRange> missing(const KeptStream& kept, SeqRange range);
   void on_damage(StreamTag tag, std::vector<SeqRange> damaged);
   void on_destroyed(StreamTag tag, Seq upto) { kept_.find(tag)->destroyed_upto = upto; }
-  // No peer has the events of the first hole up to here, so the stream continues above them.
+  // No peer has the events of the holes up to here, so the stream continues above them.
   void skip_lost(StreamTag tag, Seq upto);
   // The store's answer.
   void on_stored(Time now, const Journal::Asked& asked, std::optional<Refusal> refused);

@@ -16,9 +16,9 @@ using lab::peer;
 
 class Holding : public ::testing::Test, protected lab::ReplicaLab {
  protected:
-  Holding() {
+  explicit Holding(bool is_channel = false) {
     holder = std::make_unique<Holder>(
-        Holder::Context{config, self, links, set, configuration, tag, topic, slabs, false, false, false,
+        Holder::Context{config, self, links, set, configuration, tag, topic, slabs, false, false, is_channel,
                         nullptr, [this](auto... args) { catch_up->on_unstored(args...); }},
         journal.open(topic, {}));
     start_catch_up(false);
@@ -182,6 +182,42 @@ TEST_F(Holding, WhatTheCacheHasLostIsPulledFromAnotherReplicaUntilItIsOnDisk) {
   wait();
   EXPECT_FALSE(pulled(2));
   EXPECT_EQ(catch_up->next_deadline(), never);
+}
+
+TEST_F(Holding, SkipsAllLostHolesAtOnce) {
+  for (const std::uint64_t event : {2U, 5U, 7U}) keep(batch(9, event));
+  answer();
+
+  holder->skip_lost(tag_of_stream(9), Seq{4});
+
+  const KeptStream& kept = *holder->kept().find(tag_of_stream(9));
+  EXPECT_EQ(kept.stored.frontier(), Seq{5});
+  EXPECT_EQ(kept.lost, (std::vector<SeqRange>{{Seq{1}, Seq{1}}, {Seq{3}, Seq{4}}}));
+}
+
+class HoldingAnnouncements : public Holding {
+ protected:
+  HoldingAnnouncements() : Holding{true} {}
+  void sync(std::optional<Refusal> refuse = {}) {
+    journal.end_deferral();
+    answer(refuse);
+  }
+  void await_retry() {
+    now += std::chrono::seconds{10};
+    catch_up->on_deadline(now, fx);
+  }
+};
+
+TEST_F(HoldingAnnouncements, KeepsWhatAFullDiskRefusesUntilItHasSpace) {
+  keep(batch(9, 1));
+  sync(Refusal::disk_full);
+  await_retry();
+  sync(Refusal::disk_full);
+  ASSERT_EQ(appends, 2U);
+
+  await_retry();
+  sync();
+  EXPECT_EQ(holder->stored_upto(tag_of_stream(9)), Seq{1}) << "neither a cache nor a peer had a copy";
 }
 
 TEST_F(Holding, WhoBecomesAReplicaLateFetchesWhatHadPassed) {

@@ -44,12 +44,12 @@ bool skip_lost_holes(Time now, const PeerContext& peer, TopicState& topic) {
   Replication& r = *topic.replication;
   if (!r.is_whole() || !r.set.has(peer.self.id) || r.full.contains(peer.self.id)) return false;
   bool has_skipped = false;
-  for (const auto& [stream, hole] : r.catch_up->stubborn_holes()) {
+  for (const auto& [stream, holes] : r.catch_up->stubborn_holes()) {
     const KeptStream& kept = *r.holder->kept().find(stream);
-    const Seq upto = std::min(hole.last, skippable_upto(peer, topic, kept));
+    const Seq upto = std::min(holes.last, skippable_upto(peer, topic, kept));
     const Seq lost =
-        upto < hole.first ? Seq{} : topic.multicast.judge().judge_unstored(now, stream, {hole.first, upto});
-    if (lost < hole.first) continue;
+        upto < holes.first ? Seq{} : topic.multicast.judge().judge_unstored(now, stream, {holes.first, upto});
+    if (lost < holes.first) continue;
     r.holder->skip_lost(stream, lost);
     has_skipped = true;
   }

@@ -99,7 +99,7 @@ bool LossJudge::is_denied_by(const PeerId& publisher, StreamTag stream, Seq last
 bool LossJudge::awaits_publisher(Time now, StreamTag stream, Seq last) const {
   if (const auto index = context_.streams.find(stream); index && stream == context_.own_tag && own_state_) {
     const std::uint64_t unsettled = own_state_().unsettled;
-    if (unsettled > 0 && last.raw() + unsettled > context_.streams[*index].frontier().raw()) return true;
+    return unsettled > 0 && last.raw() + unsettled > context_.streams[*index].frontier().raw();
   }
   if (!is_disk_replica() || context_.decided || context_.to_all) return false;
   const KeptStream* kept = context_.kept->find(stream);
@@ -166,8 +166,12 @@ HaveEntry LossJudge::missing(const Inquiry& inquiry, Seq after) const {
     return room > 0 && !entry.runs.full();
   };
   const SeqRange all{next(entry.upto), inquiry.upto};
+  const KeptStream* kept =
+      subject.kind == Kind::unstored && context_.kept ? context_.kept->find(subject.stream) : nullptr;
   if (const auto index = subject.is_repair() ? context_.streams.find(subject.stream) : std::nullopt)
     context_.streams[*index].each_hole(all, add);
+  else if (kept)
+    kept->stored.each_hole(all, add);
   else
     add(all);
   return entry;
@@ -294,7 +298,7 @@ Seq LossJudge::denied_by_disks(const Inquiry& inquiry) const {
     if (is_about_store && !context_.kept->knows(inquiry.subject.stream)) continue;
     // Of events in the own store, only those before the first stored one are denied.
     const KeptStream* kept = is_about_store ? context_.kept->find(inquiry.subject.stream) : nullptr;
-    if (!kept) {
+    if (!kept || (inquiry.subject.kind == Kind::unstored && kept->in_flight.empty())) {
       denied.back() = inquiry.upto;
     } else if (inquiry.first <= kept->floor) {
       denied.back() = kept->floor;

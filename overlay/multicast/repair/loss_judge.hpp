@@ -49,7 +49,8 @@ class LossJudge {
   [[nodiscard]] bool is_cause_lost(Time now, StreamTag stream, Seq cause);
   // About events that this peer wants from the replicas, whether or not it has received them before.
   [[nodiscard]] Seq judge_stored(Time now, StreamTag stream, SeqRange events);
-  // About events that this replica lacks. Their publisher must deny them even if they have numbers.
+  // About the holes of this replica's store within a range. The publisher must deny their events even if
+  // they have numbers.
   [[nodiscard]] Seq judge_unstored(Time now, StreamTag stream, SeqRange events);
   // The replicas have named their frontiers since the first question with this `occasion`.
   [[nodiscard]] bool knows_frontiers(Time now, std::uint64_t occasion);
