@@ -18,6 +18,11 @@ namespace boato {
 
 namespace {
 
+void send_entry(const MulticastContext& context, const MemberRecord& entry, const LinkInfo& to, Flow flow,
+                Effects& fx) {
+  fx.send(to.id, flow, loose_page(context.tag), context.slabs.copy(entry.statement()));
+}
+
 // A disk replica waits for a silent publisher, and so does every member of a topic without replicas. One that
 // has joined since then does not know of it.
 void introduce_silent_publisher(const MulticastContext& context, const PossibleHolders& holders,
@@ -28,7 +33,7 @@ void introduce_silent_publisher(const MulticastContext& context, const PossibleH
   if (!waits || !stream.named()) return;
   if (const Gone* gone = context.roster.find_gone(stream.key().publisher);
       gone && holders.may_run(stream.key()))
-    fx.send(to.id, Flow::repair, loose_page(context.tag), context.slabs.copy(gone->last->statement()));
+    send_entry(context, *gone->last, to, Flow::repair, fx);
 }
 
 // The requester also needs the publisher's denial, unless the publisher has left. It may have missed the
@@ -42,7 +47,7 @@ void name_publisher(const MulticastContext& context, const LossJudge& judge, Str
   if (!entry || entry->incarnation != key->incarnation) return;
   if ((entry->flags & wire::flag_leaving) != 0 ||
       (judge.is_disk_replica() && !context.decided && context.roster.find(entry->id)))
-    fx.send(to.id, Flow::control, loose_page(context.tag), context.slabs.copy(entry->statement()));
+    send_entry(context, *entry, to, Flow::control, fx);
 }
 
 // The requester may have seen a replica in memory end, and missed its restart. It would then take the
@@ -53,7 +58,7 @@ void name_replicas(const MulticastContext& context, const PossibleHolders& holde
   for (const PeerId& replica : context.replicas->voters())
     if (const MemberRecord* entry = holders.entry_of(replica);
         entry && !holders.has_ended(replica) && replica != to.peer && replica != context.self.id)
-      fx.send(to.id, Flow::control, loose_page(context.tag), context.slabs.copy(entry->statement()));
+      send_entry(context, *entry, to, Flow::control, fx);
 }
 
 // The first events of a range, if this replica has only later ones. Without their denial, a LossJudge must
