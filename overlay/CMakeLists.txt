@@ -276,6 +276,7 @@ target_sources(boato PRIVATE
   core/delivery/former_positions.cpp
   core/delivery/history_readers.cpp
   core/delivery/member_traces.cpp
+  core/delivery/moved_streams.cpp
   core/delivery/number_server.cpp
   core/delivery/past_positions.cpp
   core/delivery/voter_queries.cpp

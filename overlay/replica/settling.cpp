@@ -30,7 +30,6 @@ void Settling::restart() {
   held_ = {};
   decided_ = before_generation_ = Seq{};
   generation_ = 0;
-  first_ = true;
   bytes_ = 0;
   due_ = never;
 }

@@ -22,6 +22,7 @@ Bytes sign_entry(const Self& self, const wire::RosterEntry& entry, std::uint64_t
   std::array<std::byte, wire::statement_body_bytes_max> body;
   wire::ResumedRosterEntry resumed{entry, resumption};
   if (resumption.after > 0) resumed.entry.flags |= wire::flag_resumed;
+  if (resumption.is_moved) resumed.entry.flags |= wire::flag_moved;
   const wire::SucceedingRosterEntry whole{{resumed, relays}, former_run};
   const auto encode_shortest = [&] {
     if (former_run != Incarnation{}) return wire::encode_record(whole, body);

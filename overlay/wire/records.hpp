@@ -43,7 +43,8 @@ enum PeerFlags : std::uint32_t {
   flag_indexes = 16777216,
   flag_folder = 33554432,  // node record: the node has a data folder
   flag_founder =
-      67108864,  // node record: it has no seeds and no admission, so it founds an overlay by itself
+      67108864,            // node record: it has no seeds and no admission, so it founds an overlay by itself
+  flag_moved = 134217728,  // roster entry, with flag_resumed: the earlier events had another declaration
   // As a replica, it endorses checkpoints and leaves the duties of a topic to the elected leader.
   flag_endorses = 268435456,
   flag_joins = 536870912,     // takes several batches in one PAST_GIVE, and answers INDEX_READ
@@ -86,6 +87,7 @@ struct RosterEntry {
 struct Resumption {
   std::uint64_t after = 0;    // the last number that may have been used; 0: the stream starts at 1
   std::uint64_t idle_ms = 0;  // nothing was published for at least this long before
+  bool is_moved = false;      // It travels as flag_moved.
   static constexpr auto fields = Fields<&Resumption::after, &Resumption::idle_ms>{};
 };
 

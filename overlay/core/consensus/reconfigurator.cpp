@@ -2,6 +2,7 @@
 #include "overlay/core/consensus/reconfigurator.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/delivery/moved_streams.hpp"
 #include "overlay/core/replicas/lost_replicas.hpp"
 #include "overlay/core/replicas/voter_releases.hpp"
 #include "overlay/effects/unknown_loss.hpp"
@@ -298,6 +299,8 @@ void Reconfigurator::adopt_voters(Time now, TopicState& topic, const TopicRecord
   if (UniformGate* gate = topic.delivery.gate()) gate->follow_others();
   channels_.open(now, topic, record);
   if (topic.members().census().polling > 0) rosters_.announce_role(now, topic);
+  if (note_left_behind(topic, left_behind(now, peer_, topic)) && topic.role.joined())
+    rosters_.renew_own_entry(now, topic);
   for (auto& reader : topic.readers.numbered()) reader->begin_anew(now);
   if (topic.replica()) topic.replication->holder->raise_all();
   if (topic.role.joined()) channels_.start(now, topic);

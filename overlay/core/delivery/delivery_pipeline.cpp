@@ -413,7 +413,7 @@ void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
 void DeliveryPipeline::notify_ready(Time now, TopicState& topic) {
   start_total_order(now, topic);
   if (topic.progress.ready_sent() || !topic.uses.any() || !topics_.ready(topic.tag)) return;
-  topic.progress.note_ready_sent(topic.replication ? topic.replication->number : 0);
+  topic.progress.note_ready_sent(now, topic.replication ? topic.replication->number : 0);
   peer_.fx.tell({TopicNotice::Kind::ready, topic.tag, {}, 0, {}});
   for (const RingMember& member : topic.members().all()) start_resumed_stream(now, topic, *member.record);
 }

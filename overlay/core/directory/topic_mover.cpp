@@ -2,6 +2,7 @@
 #include "overlay/core/directory/topic_mover.hpp"
 
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/delivery/moved_streams.hpp"
 #include "overlay/effects/unknown_loss.hpp"
 #include "overlay/wire/contract.hpp"
 #include "overlay/wire/records.hpp"
@@ -90,6 +91,7 @@ TopicMover::Snapshot TopicMover::take_snapshot(const TopicState& old, const Topi
 
 void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   const Snapshot snapshot = take_snapshot(old, winner);
+  const wire::Resumption evicted = left_behind(now, peer_, old);
   const bool implicit = old.opening.implicit;
   // Subscribers are owed all events of a topic that was declared while they waited. They are not owed the
   // history of an older topic, which only a peer without neighbours can have missed.
@@ -116,6 +118,7 @@ void TopicMover::move(Time now, TopicState& old, const TopicRecord& winner) {
   topic->interest.reset(snapshot.interest);
   if (from_first_event && topic->uses.delivers()) topic->multicast.want_history(true, opened);
   if (!topic->ordering) resume_delivery(now, *topic, snapshot);
+  note_left_behind(*topic, evicted);
   const bool in_use = topic->in_use();
   manager_.apply_uses(now, *topic);
   if (in_use) resume_stream(now, *topic, snapshot);

@@ -34,10 +34,12 @@ class DeliveryProgress {
 
   [[nodiscard]] bool ready_sent() const { return ready_sent_; }
   // `configuration` numbers the replica set at that time.
-  void note_ready_sent(std::uint64_t configuration) {
+  void note_ready_sent(Time now, std::uint64_t configuration) {
     ready_sent_ = true;
+    ready_at_ = now;
     ready_in_ = configuration;
   }
+  [[nodiscard]] Time ready_at() const { return ready_at_; }
   [[nodiscard]] std::uint64_t ready_in() const { return ready_in_; }
   // The `ready` notice is sent again as soon as the topic is ready.
   void repeat_ready() { ready_sent_ = false; }
@@ -47,6 +49,7 @@ class DeliveryProgress {
 
  private:
   bool waits_ = false;
+  Time ready_at_{};
   std::uint64_t events_ = 0, ready_in_ = 0;
   std::vector<std::pair<StreamTag, Seq>> lowest_;  // the lowest event of each stream since the subscription
   bool subscribed_ = false;

@@ -11,10 +11,12 @@
 #include "overlay/core/per_topic/log_rebuilder.hpp"
 #include "overlay/core/per_topic/number_polls.hpp"
 #include "overlay/core/per_topic/owned.hpp"
+#include "overlay/stream/stream_key.hpp"
 
 #include <algorithm>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace boato {
 
@@ -64,7 +66,8 @@ class Ordering {
   std::optional<LogRebuilder> rebuilder;
   bool journal_is_lost = false;  // The store had a damaged voter journal, or was rescued without one.
   GenerationReport report;
-  std::uint64_t reported_log = 0;  // The voter has named this generation to the linked members.
+  std::uint64_t reported_log = 0;        // The voter has named this generation to the linked members.
+  std::vector<StreamKey> moved_streams;  // The roster has named them as coming from another declaration.
   NumberPoll poll;
   std::map<LinkId, WaitingPoll> waiting_polls;
 

@@ -5,6 +5,7 @@
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/named_members.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/delivery/moved_streams.hpp"
 #include "overlay/interest/covers.hpp"
 #include "overlay/interest/predicate.hpp"
 #include "overlay/interest/summary_reference.hpp"
@@ -344,6 +345,7 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
     }
     if (const MemberRecord* member = topic.members().find(change.peer)) {
       delivery_.start_resumed_stream(now, topic, *member);
+      report_left_behind(now, peer_, topic, *member);
       absences_.traces().note_member(topic, {member->id, member->incarnation});
     }
     switch (change.kind) {

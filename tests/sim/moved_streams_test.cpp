@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+// A publisher has used an implicit topic beyond a partition, while the name was declared with replicas. When
+// the partition ends, the publisher no longer holds its first event.
+#include "tests/sim/true_answers.hpp"
+
+#include <tuple>
+
+namespace boato::sim {
+namespace {
+
+// The parameters are the declared contract, and whether the subscriber is a leaf.
+class MovedStream : public TrueAnswers, public testing::WithParamInterface<std::tuple<Contract, bool>> {
+ protected:
+  void SetUp() override {
+    publisher = site.add_device(false);
+    subscriber = site.add_device(std::get<bool>(GetParam()));
+    site.cut_off({publisher});
+    site.pass(minutes{1});
+    implicit = open(publisher, "t");
+    ASSERT_TRUE(implicit);
+    declared = open(0, "t", std::get<Contract>(GetParam()));
+    publish(declared, "earlier", 5);  // A short log would reveal the loss by its numbers.
+    site.pass(seconds{10});
+  }
+  void publish_beyond_the_retention() {
+    ASSERT_TRUE(TopicAccess::publish(*implicit, bytes("left behind"), {}));
+    site.pass(minutes{12});
+    ASSERT_TRUE(TopicAccess::publish(*implicit, bytes("held"), {}));
+  }
+
+  std::uint32_t publisher = 0, subscriber = 0;
+  Result<Topic> implicit{Errc::no_such}, declared{Errc::no_such};
+};
+INSTANTIATE_TEST_SUITE_P(
+    Contracts, MovedStream,
+    testing::Combine(testing::Values(Contract{.order = Order::total},
+                                     Contract{.reliability = Reliability::uniform},
+                                     Contract{.reliability = Reliability::uniform, .order = Order::causal},
+                                     Contract{.durability = Durability::disk},
+                                     Contract{.order = Order::total, .durability = Durability::disk}),
+                     testing::Bool()));
+
+TEST_P(MovedStream, GivesAnOlderSubscriptionAGap) {
+  const Heard& heard = subscribe(subscriber, "t");
+  site.pass(seconds{30});
+  publish_beyond_the_retention();
+  ASSERT_THAT(heard.gaps, IsEmpty());
+  reconnect();
+
+  EXPECT_THAT(heard.events, ElementsAre("held"));
+  EXPECT_THAT(heard.gaps, testing::SizeIs(1));
+}
+
+TEST_P(MovedStream, GivesALaterSubscriptionNoGap) {
+  publish_beyond_the_retention();
+  reconnect();
+  const Heard& heard = subscribe(subscriber, "t");
+  site.pass(minutes{15});
+  publish(implicit, "next");
+  site.pass(seconds{10});
+
+  EXPECT_THAT(heard.events, ElementsAre("next"));
+  EXPECT_THAT(heard.gaps, IsEmpty());
+}
+
+}  // namespace
+}  // namespace boato::sim
