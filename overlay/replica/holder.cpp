@@ -293,11 +293,13 @@ void Holder::on_damage(StreamTag tag, std::vector<SeqRange> damaged) {
 void Holder::skip_lost(StreamTag tag, Seq upto) {
   KeptStream& kept = *kept_.find(tag);
   if (kept.is_loading || !kept.in_flight.empty() || kept.expiring > kept.stored.frontier()) return;
+  const std::size_t first_new = kept.lost.size();
   kept.stored.each_hole({Seq{1}, upto}, [&](SeqRange hole) {
     kept.lost.push_back(hole);
     return true;
   });
-  give_up(tag, kept.key, upto);
+  // A hole at the start raises the floor, which must stay below the stored events.
+  for (const SeqRange& hole : std::span{kept.lost}.subspan(first_new)) give_up(tag, kept.key, hole.last);
 }
 
 // --- The list of ended streams.

@@ -192,6 +192,7 @@ TEST_F(Holding, SkipsAllLostHolesAtOnce) {
 
   const KeptStream& kept = *holder->kept().find(tag_of_stream(9));
   EXPECT_EQ(kept.stored.frontier(), Seq{5});
+  EXPECT_EQ(kept.floor, Seq{1});
   EXPECT_EQ(kept.lost, (std::vector<SeqRange>{{Seq{1}, Seq{1}}, {Seq{3}, Seq{4}}}));
 }
 
