@@ -44,7 +44,7 @@ std::optional<StreamKey> PossibleHolders::publisher_of(StreamTag stream) const {
 bool PossibleHolders::may_run(const StreamKey& process) const {
   // The events of a restarted publisher can arrive without its new entry.
   if (const MemberRecord* entry = entry_of(process.publisher);
-      entry && entry->incarnation < process.incarnation) {
+      entry && entry->entry_version().precedence().rank < process.incarnation) {
     const LinkInfo* link = context_.links.find(process.publisher);
     return link ? link->incarnation == process.incarnation : !was_reported_ended(process.publisher);
   }
