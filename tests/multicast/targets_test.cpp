@@ -184,6 +184,26 @@ TEST_F(Targets, AMemberThatWaitsForAnEarlierEventPassesAnAnycastOn) {
   for (const GapNotice& gap : lab->at(3).gaps) EXPECT_EQ(gap.reason, GapReason::not_for_you);
 }
 
+TEST_F(Targets, ADeclinedAnycastCausesNoFurtherOne) {
+  gather(8);
+  lab->drop = [&](const Lab::Packet& packet, wire::Kind kind) {
+    return packet.to == 3 && kind == wire::Kind::cast;
+  };
+  publish({}, "all");
+  lab->pass(milliseconds{5});
+  publish_to({3, 4}, "declined");
+  // The member gets the missing event, but does not learn that the declined one was withdrawn.
+  lab->drop = [&](const Lab::Packet&, wire::Kind kind) { return kind == wire::Kind::vouched; };
+  lab->pass(seconds{5});
+  ASSERT_THAT(got(3), ElementsAre("all"));
+
+  publish_to({3, 4}, "taken");
+  lab->pass(milliseconds{5});
+  lab->drop = {};
+  lab->pass(seconds{10});
+  EXPECT_THAT(got(3), ElementsAre("all", "taken"));
+}
+
 TEST_F(Targets, ReceiversChooseInTopicsThatGoToAll) {
   Contract causal;
   causal.order = Order::causal;

@@ -52,24 +52,38 @@ BatchIntake::Outcome BatchIntake::receive(Time now, const LinkInfo& from, const 
   // Neighbours may have advertised the stream before this first batch of it arrived.
   if (place.heard > Seq{} && !receives_subset(context_, stream) && participation_.started())
     puller_.rumoured(now, stream, place.heard, from.id);
-  if (listed && is_blocked_anycast(from)) {
-    voucher_.on_refused(now, stream, batch.last());
-    return Outcome::declined;
-  }
+  if (listed && is_blocked_anycast(from, *listed) && decline(now)) return Outcome::declined;
   return account(now, from, listed != nullptr, fx);
 }
 
-// The acknowledgement of such an event is its receipt. Behind a hole, the event could wait for as long as the
-// retention, and would be lost with this process. The last candidate takes it all the same, and so does a
-// replica, which must store it in any case.
-bool BatchIntake::is_blocked_anycast(const LinkInfo& from) const {
+// The acknowledgement of such an event is its receipt, and the event would be lost if this process ended
+// while it waits behind a hole. The last candidate takes it all the same. So do a replica and a parent of
+// leaves, which get every event in any case.
+bool BatchIntake::is_blocked_anycast(const LinkInfo& from, const Recipient& listed) const {
   const wire::BatchView& batch = current_.batch;
   if (next(context_.streams[current_.stream].frontier()) >= batch.first || !context_.fifo ||
-      !context_.basic() || context_.kept || !participation_.started() || from.peer != batch.publisher ||
+      !context_.basic() || !participation_.started() || from.peer != batch.publisher || listed.tag == 0 ||
       is_known())
     return false;
   const wire::Target target = wire::target_of_batch(batch);
-  return target.count() > 1 && target.key(0) == context_.self.id;
+  const MemberRecord* own = context_.roster.find(context_.self.id);
+  return target.count() > 1 && target.key(0) == context_.self.id && !context_.kept && own &&
+         (own->flags & wire::flag_parent) == 0;
+}
+
+// A declined event is a hole itself until its publisher vouches for it. If that hole counted, each declined
+// event would cause the next one.
+bool BatchIntake::decline(Time now) {
+  std::erase_if(declined_, [&](const auto& entry) {
+    const auto stream = context_.streams.find(entry.first);
+    return !stream || context_.streams[*stream].frontier() >= entry.second.last;
+  });
+  const Stream& stream = context_.streams[current_.stream];
+  SeqRange& declined = declined_.try_emplace(stream.tag(), events()).first->second;
+  if (next(stream.frontier()) >= declined.first) return false;
+  declined.last = std::max(declined.last, current_.batch.last());
+  voucher_.on_refused(now, current_.stream, current_.batch.last());
+  return true;
 }
 
 bool BatchIntake::validate(const LinkInfo& from, const EventRef& bytes, std::uint8_t hops, Effects& fx,

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 
 namespace boato {
 
@@ -83,7 +84,9 @@ class BatchIntake {
   [[nodiscard]] bool is_known() const;
   [[nodiscard]] bool may_be_retired();
   [[nodiscard]] bool is_beyond_history_window() const;
-  [[nodiscard]] bool is_blocked_anycast(const LinkInfo& from) const;
+  [[nodiscard]] bool is_blocked_anycast(const LinkInfo& from, const Recipient& listed) const;
+  // False: the batch waits only for events that this member has declined, and is taken.
+  [[nodiscard]] bool decline(Time now);
   void announce_if_large(Time now, Effects& fx);
   [[nodiscard]] Outcome account(Time now, const LinkInfo& from, bool listed, Effects& fx);
   void track_holes(Time now, LinkId from, bool listed);
@@ -102,7 +105,8 @@ class BatchIntake {
   Gate gate_;
   CacheId cache_id_;  // It is set if the current batch is fresh.
   bool has_stream_ = false;
-  PeerId last_refused_publisher_;  // The notice `streams_full` is not repeated for it.
+  PeerId last_refused_publisher_;           // The notice `streams_full` is not repeated for it.
+  std::map<StreamTag, SeqRange> declined_;  // from the first to the last one above the frontier
   std::uint64_t received_ = 0, duplicates_ = 0;
 };
 
