@@ -8,17 +8,21 @@
 namespace boato::sim {
 namespace {
 
-// The parameters are the declared contract, and whether the subscriber is a leaf.
+// The parameters are the declared contract, and whether the publisher and the subscriber are leaves.
 class MovedStream : public TrueAnswers, public testing::WithParamInterface<std::tuple<Contract, bool>> {
  protected:
   void SetUp() override {
-    publisher = site.add_device(false);
-    subscriber = site.add_device(std::get<bool>(GetParam()));
-    site.cut_off({publisher});
-    site.pass(minutes{1});
+    const bool are_leaves = std::get<bool>(GetParam());
+    publisher = site.lifecycle().add_peer();  // It has no outbox, which would keep the events.
+    if (are_leaves) site.lifecycle().make_leaf(publisher);
+    site.lifecycle().start(publisher);
+    subscriber = site.add_device(are_leaves);
+    const std::uint32_t minority = are_leaves ? site.parent_of(publisher) : 2;
+    site.cut_off({publisher, minority});
+    site.pass(minutes{2});
     implicit = open(publisher, "t");
     ASSERT_TRUE(implicit);
-    declared = open(0, "t", std::get<Contract>(GetParam()));
+    declared = open((minority + 1) % 3, "t", std::get<Contract>(GetParam()));
     publish(declared, "earlier", 5);  // A short log would reveal the loss by its numbers.
     site.pass(seconds{10});
   }
@@ -56,6 +60,7 @@ TEST_P(MovedStream, GivesALaterSubscriptionNoGap) {
   reconnect();
   const Heard& heard = subscribe(subscriber, "t");
   site.pass(minutes{15});
+  subscribe(publisher, "t");  // This renews the publisher's roster entry.
   publish(implicit, "next");
   site.pass(seconds{10});
 

@@ -3,6 +3,7 @@
 
 #include "overlay/core/base/mutants.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/delivery/moved_streams.hpp"
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/order/numbered_run.hpp"
@@ -413,6 +414,8 @@ void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
 void DeliveryPipeline::notify_ready(Time now, TopicState& topic) {
   start_total_order(now, topic);
   if (topic.progress.ready_sent() || !topic.uses.any() || !topics_.ready(topic.tag)) return;
+  for (const RingMember& member : topic.members().all())
+    report_left_behind(now, peer_, topic, *member.record);
   topic.progress.note_ready_sent(now, topic.replication ? topic.replication->number : 0);
   peer_.fx.tell({TopicNotice::Kind::ready, topic.tag, {}, 0, {}});
   for (const RingMember& member : topic.members().all()) start_resumed_stream(now, topic, *member.record);

@@ -46,7 +46,8 @@ void report_left_behind(Time now, PeerContext& peer, TopicState& topic, const Me
   if ((member.flags & wire::flag_moved) == 0 || member.id == peer.self.id || !topic.delivery.total() ||
       !wire::decode_record(member.body(), entry))
     return;
-  // The age in the entry refers to the move, so only the first entry counts, and none from before `ready`.
+  // Later entries of the publisher repeat the age that the events had at the move, so only its first entry
+  // counts. A subscription that becomes ready after that entry is newer than the events.
   std::vector<StreamKey>& known = topic.ordering->moved_streams;
   const StreamKey stream{member.id, member.incarnation};
   if (std::ranges::count(known, stream) > 0) return;

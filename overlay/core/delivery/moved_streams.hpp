@@ -17,9 +17,9 @@ struct MemberRecord;
 
 // The own events that this peer no longer holds. Call it before the topic takes the winner's record.
 [[nodiscard]] wire::Resumption left_behind(Time now, const PeerContext& peer, const TopicState& loser);
-// Puts them into the next roster entry, unless the winner's replicas report such a loss. True: it has.
+// Notes them for the next roster entry, if the winner is a total order in memory. False: nothing was noted.
 bool note_left_behind(TopicState& winner, const wire::Resumption& events);
-// Call it for each new or changed entry of the roster.
+// Call it for all entries of the roster before the topic is ready, and then for each new or changed one.
 void report_left_behind(Time now, PeerContext& peer, TopicState& topic, const MemberRecord& member);
 
 }  // namespace boato

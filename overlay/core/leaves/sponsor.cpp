@@ -8,6 +8,8 @@
 #include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <vector>
 
 namespace boato {
 namespace {
@@ -27,6 +29,12 @@ std::vector<StreamTag> streams_numbered_in(const wire::BatchView& announcements)
     for (NumberedRun run; reader.next(run);) streams.push_back(run.stream);
   }
   return streams;
+}
+
+// A leaf sees the other leaves only on request, or if their entry reports events that were left behind.
+bool is_shown(const TopicState& topic, const MemberRecord& member, std::uint8_t wishes) {
+  return (wishes & wire::leaf_sees_leaves) != 0 || !topic.members().is_leaf(member) ||
+         (member.flags & wire::flag_moved) != 0;
 }
 
 }  // namespace
@@ -148,7 +156,14 @@ void Sponsor::send_former_members(const TopicState& topic, const LinkInfo& leaf)
 
 void Sponsor::send_roster(const TopicState& topic, LinkId leaf, std::uint8_t wishes) {
   const bool has_leaves = (wishes & wire::leaf_sees_leaves) != 0;
-  for (auto members = has_leaves ? topic.members().all() : topic.members().routers(); !members.empty();) {
+  auto members = has_leaves ? topic.members().all() : topic.members().routers();
+  std::vector<RingMember> shown;
+  if (topic.ordering && !topic.ordering->moved_streams.empty()) {
+    std::ranges::copy_if(topic.members().all(), std::back_inserter(shown),
+                         [&](const RingMember& member) { return is_shown(topic, *member.record, wishes); });
+    members = shown;
+  }
+  while (!members.empty()) {
     const PackedEntries page = pack_entries(peer_.slabs, members);
     members = members.subspan(page.count);
     const auto answer = members.empty() ? wire::LeafAnswer::last_page : wire::LeafAnswer::page;
@@ -175,9 +190,8 @@ void Sponsor::on_member_changed(Time now, TopicState& topic, const PeerId& id) {
   wire::LeafRoster change{topic.tag, wire::LeafAnswer::change};
   if (has_failed) change.failed.push_back(id);
   const EventRef body = has_failed ? EventRef{} : peer_.slabs.copy(last->statement());
-  const bool is_leaf = topic.members().is_leaf(*last);
   for (const auto& [other, leaf] : leaves.all)
-    if ((!is_leaf || (leaf.wishes & wire::leaf_sees_leaves) != 0) && other != id && !leaf.entry)
+    if (is_shown(topic, *last, leaf.wishes) && other != id && !leaf.entry)
       peer_.fx.send(leaf.link, Flow::control, change, body);
 }
 

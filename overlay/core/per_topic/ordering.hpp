@@ -67,7 +67,7 @@ class Ordering {
   bool journal_is_lost = false;  // The store had a damaged voter journal, or was rescued without one.
   GenerationReport report;
   std::uint64_t reported_log = 0;        // The voter has named this generation to the linked members.
-  std::vector<StreamKey> moved_streams;  // The roster has named them as coming from another declaration.
+  std::vector<StreamKey> moved_streams;  // report_left_behind() has already checked these for a gap.
   NumberPoll poll;
   std::map<LinkId, WaitingPoll> waiting_polls;
 

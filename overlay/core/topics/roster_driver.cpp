@@ -10,6 +10,7 @@
 #include "overlay/interest/predicate.hpp"
 #include "overlay/interest/summary_reference.hpp"
 #include "overlay/membership/spare_contact.hpp"
+#include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/roster/member_dial.hpp"
 #include "overlay/roster/roster_broadcast.hpp"
 #include "overlay/roster/roster_machine.hpp"
@@ -345,9 +346,10 @@ void RosterDriver::apply_roster_changes(Time now, TopicState& topic) {
     }
     if (const MemberRecord* member = topic.members().find(change.peer)) {
       delivery_.start_resumed_stream(now, topic, *member);
-      report_left_behind(now, peer_, topic, *member);
       absences_.traces().note_member(topic, {member->id, member->incarnation});
     }
+    if (const MemberRecord* entry = topic.multicast.judge().holders().entry_of(change.peer))
+      report_left_behind(now, peer_, topic, *entry);
     switch (change.kind) {
       case RosterChange::Kind::ready: on_roster_ready(now, topic, change.link); break;
       case RosterChange::Kind::joined:
