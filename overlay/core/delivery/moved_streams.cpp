@@ -4,7 +4,6 @@
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/core/base/topic_state.hpp"
 #include "overlay/effects/unknown_loss.hpp"
-#include "overlay/multicast/repair/loss_judge.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -12,6 +11,9 @@
 
 namespace boato {
 namespace {
+
+// Beyond this, the next entry of a forgotten publisher can cause a second gap.
+constexpr std::size_t moved_streams_max = 4096;
 
 std::uint64_t milliseconds_between(Time from, Time to) {
   return static_cast<std::uint64_t>((to - from) / std::chrono::milliseconds{1});
@@ -51,9 +53,7 @@ void report_left_behind(Time now, PeerContext& peer, TopicState& topic, const Me
   std::vector<StreamKey>& known = topic.ordering->moved_streams;
   const StreamKey stream{member.id, member.incarnation};
   if (std::ranges::count(known, stream) > 0) return;
-  std::erase_if(known, [&](const StreamKey& each) {
-    return each.publisher == member.id || !topic.multicast.judge().holders().entry_of(each.publisher);
-  });
+  if (known.size() == moved_streams_max) known.erase(known.begin());
   known.push_back(stream);
   const Time ready_at = topic.progress.ready_at();
   if (topic.progress.ready_sent() && milliseconds_between(ready_at, now) > entry.resumption.idle_ms)

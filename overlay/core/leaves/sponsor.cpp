@@ -8,8 +8,6 @@
 #include "overlay/roster/roster_machine.hpp"
 
 #include <algorithm>
-#include <iterator>
-#include <vector>
 
 namespace boato {
 namespace {
@@ -31,10 +29,12 @@ std::vector<StreamTag> streams_numbered_in(const wire::BatchView& announcements)
   return streams;
 }
 
-// A leaf sees the other leaves only on request, or if their entry reports events that were left behind.
-bool is_shown(const TopicState& topic, const MemberRecord& member, std::uint8_t wishes) {
-  return (wishes & wire::leaf_sees_leaves) != 0 || !topic.members().is_leaf(member) ||
-         (member.flags & wire::flag_moved) != 0;
+// A leaf does not see the other leaves, but needs an entry that reports events which were left behind.
+void send_left_behind(PeerContext& peer, const TopicState& topic, const MemberRecord& member, LinkId leaf) {
+  const LinkInfo* link = (member.flags & wire::flag_moved) != 0 ? peer.links.find(leaf) : nullptr;
+  if (link && link->peer != member.id && (link->flags & wire::flag_ranks) != 0)
+    peer.fx.send(leaf, Flow::control, wire::LeafRoster{topic.tag, wire::LeafAnswer::change},
+                 peer.slabs.copy(member.statement()));
 }
 
 }  // namespace
@@ -119,6 +119,11 @@ void Sponsor::admit(Time now, TopicState& topic, const LinkInfo& link) {
   }
   if (!entry) return detach(topic, link.peer, now + sponsor_stays_least);
   send_former_members(topic, link);
+  if (topic.ordering)
+    for (const StreamKey& stream : topic.ordering->moved_streams)
+      if (const MemberRecord* member = topic.members().find(stream.publisher);
+          member && topic.members().is_leaf(*member))
+        send_left_behind(peer_, topic, *member, link.id);
   send_roster(topic, link.id, leaf.wishes);
   attach(topic, link, *entry, (leaf.wishes & wire::leaf_resumes) != 0);
 }
@@ -156,14 +161,7 @@ void Sponsor::send_former_members(const TopicState& topic, const LinkInfo& leaf)
 
 void Sponsor::send_roster(const TopicState& topic, LinkId leaf, std::uint8_t wishes) {
   const bool has_leaves = (wishes & wire::leaf_sees_leaves) != 0;
-  auto members = has_leaves ? topic.members().all() : topic.members().routers();
-  std::vector<RingMember> shown;
-  if (topic.ordering && !topic.ordering->moved_streams.empty()) {
-    std::ranges::copy_if(topic.members().all(), std::back_inserter(shown),
-                         [&](const RingMember& member) { return is_shown(topic, *member.record, wishes); });
-    members = shown;
-  }
-  while (!members.empty()) {
+  for (auto members = has_leaves ? topic.members().all() : topic.members().routers(); !members.empty();) {
     const PackedEntries page = pack_entries(peer_.slabs, members);
     members = members.subspan(page.count);
     const auto answer = members.empty() ? wire::LeafAnswer::last_page : wire::LeafAnswer::page;
@@ -190,9 +188,14 @@ void Sponsor::on_member_changed(Time now, TopicState& topic, const PeerId& id) {
   wire::LeafRoster change{topic.tag, wire::LeafAnswer::change};
   if (has_failed) change.failed.push_back(id);
   const EventRef body = has_failed ? EventRef{} : peer_.slabs.copy(last->statement());
-  for (const auto& [other, leaf] : leaves.all)
-    if (is_shown(topic, *last, leaf.wishes) && other != id && !leaf.entry)
+  const bool is_leaf = topic.members().is_leaf(*last);
+  for (const auto& [other, leaf] : leaves.all) {
+    if (other == id || leaf.entry) continue;
+    if (!is_leaf || (leaf.wishes & wire::leaf_sees_leaves) != 0)
       peer_.fx.send(leaf.link, Flow::control, change, body);
+    else if (!has_failed)
+      send_left_behind(peer_, topic, *last, leaf.link);
+  }
 }
 
 void Sponsor::finish_step(Time now) {

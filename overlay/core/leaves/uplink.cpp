@@ -3,6 +3,7 @@
 
 #include "overlay/base/system_topics.hpp"
 #include "overlay/core/base/topic_state.hpp"
+#include "overlay/core/delivery/moved_streams.hpp"
 #include "overlay/membership/spare_contact.hpp"
 #include "overlay/roster/roster_machine.hpp"
 
@@ -13,6 +14,17 @@ namespace boato {
 namespace {
 
 constexpr Duration leaf_rejoin_after = std::chrono::seconds{5}, leaf_watch_idle_for = std::chrono::minutes{1};
+
+// The entry of another leaf that the parent sends only because it reports events which were left behind.
+RecordRef unlisted_entry(Time now, PeerContext& peer, const TopicState& topic,
+                         const wire::LeafRoster& message, const EventRef& body) {
+  if (message.answer != wire::LeafAnswer::change || !topic.ordering || body.empty() ||
+      (topic.sponsor.wishes & wire::leaf_sees_leaves) != 0)
+    return {};
+  RecordRef entry = peer.records.take(now, body.bytes()).record;
+  return entry && (entry->flags & wire::flag_moved) != 0 && topic.members().is_leaf(*entry) ? entry
+                                                                                            : RecordRef{};
+}
 
 }  // namespace
 
@@ -143,6 +155,8 @@ void Uplink::on(Time now, const LinkInfo& from, const wire::LeafRoster& message,
       !topic->roster().has_sponsor())
     return;
   if (message.answer == wire::LeafAnswer::unknown) return on_unknown(now, *topic);
+  if (const RecordRef entry = unlisted_entry(now, peer_, *topic, message, body))
+    return report_left_behind(now, peer_, *topic, *entry);
   if (message.answer == wire::LeafAnswer::closed) {
     topic->sponsor.parent = {};
     // The parent refuses every attempt while a clone of this leaf has precedence.
