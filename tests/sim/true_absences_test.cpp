@@ -152,6 +152,39 @@ TEST_F(TrueAnswers, AColdStartOfAllNodesCausesNoGap) {
   EXPECT_THAT(pattern.gaps, IsEmpty());
 }
 
+// The subscribers create the topic at the same time, so each one later checks for members that it has missed.
+TEST_F(TrueAnswers, AMemberThatRestartsInANewTopicCausesNoGap) {
+  const Heard &first = begin_subscription(0, "t"), &second = begin_subscription(1, "t");
+  begin_subscription(2, "t");
+  site.pass(seconds{7});
+  site.crash(2);
+  site.lifecycle().start(2);
+  subscribe(2, "t");
+  site.pass(minutes{1});
+
+  ASSERT_TRUE(first.is_ready && second.is_ready);
+  EXPECT_THAT(first.gaps, IsEmpty());
+  EXPECT_THAT(second.gaps, IsEmpty());
+}
+
+TEST_F(TrueAnswers, ANewLogIsReportedWithoutAPeer) {
+  const std::uint32_t device = site.add_device(false);
+  const auto topic = open(device, "t", Contract{.order = Order::total});
+  const Heard& heard = subscribe(device, "t");
+  publish(topic, "first log");
+  for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+  for (std::uint32_t node = 0; node < 3; ++node) site.lifecycle().start(node);
+  site.pass(minutes{1});
+  publish(topic, "second log");
+
+  const auto refusal = std::ranges::find_if(heard.items, [](const Seen& seen) {
+    const auto* status = std::get_if<Status>(&seen.item);
+    return status && status->kind == Status::Kind::topic_refused;
+  });
+  ASSERT_NE(refusal, heard.items.end());
+  EXPECT_FALSE(std::get<Status>(refusal->item).peer.has_value());
+}
+
 TEST_F(TrueAnswers, ANodeThatStartsCutOffGetsAGapIfTheOthersHaveRestarted) {
   restart_cut_off(0);
   const Heard& pattern = begin_subscription(0, "+");

@@ -263,7 +263,7 @@ void Dispatcher::on_topic_change(const Route& route, const TopicNotice& notice) 
   } else {
     status.kind = Status::Kind::topic_refused;
     status.detail = notice.text;
-    status.peer = notice.peer;
+    if (notice.peer != PeerId{}) status.peer = notice.peer;
     if (notice.kind == TopicNotice::Kind::moved)
       route.members.reset();  // the next `ready` reads the new roster
   }

@@ -238,7 +238,9 @@ std::vector<StreamKey> AbsenceWatch::unseen_members(const TopicState& topic, con
   const bool was_away =
       absence.cause == Cause::own || peer_.reach.in_touch_since() > absence.since + joins_within;
   const auto was_met = [&](const StreamKey& process) {
+    // The entry of a restarted member replaces the earlier one, which is then not among the gone ones.
     return topic.streams.find(peer_.stream_tag(topic.id, process)) ||
+           (absence.cause == Cause::alone && traces_.was_in_roster(topic, process)) ||
            std::ranges::any_of(topic.members().gone(), [&](const Gone& gone) {
              return StreamKey{gone.last->id, gone.last->incarnation} == process &&
                     (absence.cause == Cause::alone || gone.last->subscribes());
