@@ -246,8 +246,9 @@ void Channel::delete_exchange(const amqp_exchange_delete_t& request) {
 }
 
 void Channel::declare_queue(const amqp_queue_declare_t& declare) {
-  const auto describe = [nowait = declare.nowait != 0](Channel& self, const StorePtr& store) {
-    self.describe_queue(store, nowait);
+  const auto describe = [nowait = declare.nowait != 0, passive = declare.passive != 0](
+                            Channel& self, const StorePtr& store) {
+    self.describe_queue(store, nowait, passive);
   };
   if (view(declare.queue) == direct_reply_queue)
     return answer(AMQP_QUEUE_DECLARE_OK_METHOD, amqp_queue_declare_ok_t{raw(direct_reply_queue), 0, 1},
@@ -281,15 +282,20 @@ void Channel::declare_queue(const amqp_queue_declare_t& declare) {
   });
 }
 
-void Channel::describe_queue(const StorePtr& store, bool nowait) {
+void Channel::describe_queue(const StorePtr& store, bool nowait, bool passive) {
   last_queue_ = store->record().name;
   if (nowait) return hold_.reset();
-  store->count(step<std::uint64_t>([](Channel& self, std::uint64_t waiting) {
+  const auto reply = step<std::uint64_t>([](Channel& self, std::uint64_t waiting) {
     const std::string& name = self.last_queue_;
     self.answer(AMQP_QUEUE_DECLARE_OK_METHOD,
                 amqp_queue_declare_ok_t{raw(visible(name)), as_count(waiting),
                                         as_count(self.broker_.census.count(name))});
-  }));
+  });
+  // A declaration has succeeded even if another client has deleted the queue since.
+  store->count([reply, store, passive](const Outcome<std::uint64_t>& waiting) {
+    const bool was_deleted = !waiting && (waiting.error().code == AMQP_NOT_FOUND || store->is_deleted());
+    reply(was_deleted && !passive ? Outcome<std::uint64_t>{std::uint64_t{0}} : waiting);
+  });
 }
 
 template <class Fields>

@@ -61,7 +61,7 @@ class Channel : public std::enable_shared_from_this<Channel> {
   void declare_exchange(const amqp_exchange_declare_t& declare);
   void delete_exchange(const amqp_exchange_delete_t& request);
   void declare_queue(const amqp_queue_declare_t& declare);
-  void describe_queue(const StorePtr& store, bool nowait);
+  void describe_queue(const StorePtr& store, bool nowait, bool passive);
   template <class Fields>
   [[nodiscard]] std::optional<Binding> read_binding(const Fields& fields);
   void bind(const amqp_queue_bind_t& request);

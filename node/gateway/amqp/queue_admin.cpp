@@ -77,7 +77,17 @@ void QueueAdmin::open(const std::string& name, std::uint64_t connection, const R
   });
 }
 
-void QueueAdmin::declare(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply) {
+// Another gateway may delete the queue during the declaration, as it does with an unused auto-delete queue.
+void QueueAdmin::declare(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply,
+                         unsigned attempts) {
+  begin_declaration(wanted, connection, [=, this](const Outcome<StorePtr>& store) {
+    const bool was_deleted = !store && store.error().code == AMQP_NOT_FOUND;
+    was_deleted&& attempts > 1 ? declare(wanted, connection, reply, attempts - 1) : reply(store);
+  });
+}
+
+void QueueAdmin::begin_declaration(QueueRecord wanted, std::uint64_t connection,
+                                   const Reply<StorePtr>& reply) {
   if (catalog_.releases().has_older()) {
     if (wanted.arguments.are_newer() || native_name(wanted.name) != wanted.name)
       return reply(needs_upgrade("this name or argument of a queue"));
@@ -98,13 +108,14 @@ void QueueAdmin::declare(QueueRecord wanted, std::uint64_t connection, const Rep
 void QueueAdmin::reconcile(const QueueRecord& wanted, std::uint64_t connection,
                            const Reply<StorePtr>& reply) {
   if (const auto at = erasing_.find(wanted.name); at != erasing_.end())
-    return at->second.push_back([=, this](const Outcome<>&) { declare(wanted, connection, reply); });
+    return at->second.push_back(
+        [=, this](const Outcome<>&) { begin_declaration(wanted, connection, reply); });
   catalog_.refresh([=, this](const Outcome<>& refreshed) {
     if (!refreshed) return reply(refreshed.error());
     const QueueRecord* existing = catalog_.queue(wanted.name);
     if (existing && existing->owner && !catalog_.is_live(*existing->owner))
       return erase(*existing, [=, this](const Outcome<>& erased) {
-        erased ? declare(wanted, connection, reply) : reply(erased.error());
+        erased ? begin_declaration(wanted, connection, reply) : reply(erased.error());
       });
     if (existing) {
       if (const auto allowed = check_owner(*existing, connection); !allowed) return reply(allowed.error());
@@ -156,7 +167,7 @@ void QueueAdmin::record(QueueRecord wanted, std::vector<TableChange> changes, st
   changes.push_back({queue_kind + wanted.name, encode(wanted), 0});
   catalog_.write(changes, [=, this](const Outcome<bool>& written) {
     if (!written) return reply(written.error());
-    *written ? then() : declare(wanted, connection, reply);
+    *written ? then() : begin_declaration(wanted, connection, reply);
   });
 }
 

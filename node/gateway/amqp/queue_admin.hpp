@@ -27,7 +27,8 @@ class QueueAdmin {
   [[nodiscard]] Outcome<> check_owner(const QueueRecord& queue, std::uint64_t connection) const;
   // Finds a queue that the connection can consume from.
   void open(const std::string& name, std::uint64_t connection, const Reply<StorePtr>& reply);
-  void declare(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
+  void declare(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply,
+               unsigned attempts = 8);
   // The reply is the number of messages that waited.
   void remove(const std::string& name, std::uint64_t connection, Conditions conditions,
               const Reply<std::uint64_t>& reply);
@@ -36,6 +37,7 @@ class QueueAdmin {
   [[nodiscard]] bool idle() const { return erasing_.empty(); }
 
  private:
+  void begin_declaration(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
   void reconcile(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
   void create(QueueRecord wanted, std::uint64_t connection, const Reply<StorePtr>& reply);
   void record(QueueRecord wanted, std::vector<TableChange> changes, std::uint64_t connection,

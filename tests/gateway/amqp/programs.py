@@ -500,6 +500,18 @@ class Topology(AmqpTest):
         until(is_unroutable, "the queue expires")
         self.assertEqual((self.exists(self.name), self.exists(used)), (False, True))
 
+    def test_a_declaration_succeeds_while_another_client_deletes_the_queue(self):
+        declarer, deleter = self.channel(0), self.channel(1)
+        for attempt in range(30):
+            declarer.queue_declare(self.name)
+            deletion = threading.Thread(target=deleter.queue_delete, args=[self.name])
+            deletion.start()
+            try:
+                while deletion.is_alive():
+                    self.assertEqual(declarer.queue_declare(self.name).method.queue, self.name, attempt)
+            finally:
+                deletion.join()
+
     def test_any_name(self):
         names = ["Outer+Inner", "Outer%2BInner", "#1", "//x/", "+" * 254 + "a", "+" * 254 + "b"]
         for name in names:
