@@ -81,8 +81,8 @@ void QueueAdmin::open(const std::string& name, std::uint64_t connection, const R
 void QueueAdmin::declare(const QueueRecord& wanted, std::uint64_t connection, const Reply<StorePtr>& reply,
                          unsigned attempts) {
   begin_declaration(wanted, connection, [=, this](const Outcome<StorePtr>& store) {
-    const bool was_deleted = !store && store.error().code == AMQP_NOT_FOUND;
-    was_deleted&& attempts > 1 ? declare(wanted, connection, reply, attempts - 1) : reply(store);
+    if (store || store.error().code != AMQP_NOT_FOUND || attempts <= 1) return reply(store);
+    declare(wanted, connection, reply, attempts - 1);
   });
 }
 
