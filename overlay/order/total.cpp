@@ -197,6 +197,7 @@ void TotalOrder::end() {
   runs_.clear();
   refused_.clear();
   old_.reset();
+  lost_announcements_ = false;
   next_ = 0;
   ask_at_ = hole_at_ = never;
   recall_.reset();
@@ -251,6 +252,7 @@ void TotalOrder::notify_renumbered(std::uint64_t generation, Effects& fx) {
 // No lower number of the new log has come, so one who knew the old log has founded it: those below are the
 // old one's, and a record of them that came late is as good as one that came in time.
 void TotalOrder::go_on_from_old_log() {
+  if (std::exchange(lost_announcements_, false)) missed_log_start_ = true;
   old_below_ = runs_.front().number;
   next_ = std::max(next_, std::min(old_->due, old_below_));
   for (std::size_t i = 0; i < old_->runs.size(); ++i) {
@@ -264,7 +266,10 @@ void TotalOrder::go_on_from_old_log() {
 }
 
 void TotalOrder::on_newest(std::uint64_t generation, std::uint64_t number) {
-  if (next_ == 0 || old_ || (heard_ && generation != generation_)) return;
+  if (next_ == 0 || old_) return;
+  if (heard_ && generation >= generation_ && std::exchange(lost_announcements_, false))
+    missed_log_start_ = generation > generation_ && number > 0;
+  if (heard_ && generation != generation_) return;
   newest_ = std::max(newest_, number);
   // A gap for these numbers must not cover those of a later log.
   if (number >= next_ && generation > 0 && !std::exchange(heard_, true)) generation_ = generation;

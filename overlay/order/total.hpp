@@ -28,6 +28,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace boato {
@@ -85,6 +86,11 @@ class TotalOrder {
   void on_newest(std::uint64_t generation, std::uint64_t number);
   // A voter has this generation, of which no number has come yet.
   void report_new_log(std::uint64_t generation, Effects& fx);
+  // The order channel has given up on some announcements. They may have been the first ones of a new log.
+  void note_lost_announcements() { lost_announcements_ = true; }
+  // True once after numbers of a new log may have been skipped. No gap by number can name them, because the
+  // announcements do not say where a log begins.
+  [[nodiscard]] bool take_missed_log_start() { return std::exchange(missed_log_start_, false); }
   // Hands out what may go.
   void drain(Time now, const Shelf& shelf, Effects& fx);
 
@@ -205,9 +211,11 @@ class TotalOrder {
   std::uint64_t notified_generation_ = 0, notified_at_ = 0;  // Of the last `renumbered`, and `next_` then.
   std::uint64_t newest_ = 0;                                 // see on_newest
   Time subscribed_at_ = never;
-  bool heard_ = false;         // of any generation
-  bool may_miss_log_ = false;  // it began at number 1, and has reported no missed log
-  bool first_ = true;          // nothing has gone out since begin()
+  bool heard_ = false;               // of any generation
+  bool may_miss_log_ = false;        // it began at number 1, and has reported no missed log
+  bool first_ = true;                // nothing has gone out since begin()
+  bool lost_announcements_ = false;  // No voter has confirmed the generation since.
+  bool missed_log_start_ = false;
   std::optional<OldLog> old_;
   std::optional<ExpectedLog> expected_;
   std::uint64_t old_below_ = 0;  // numbers below are an old log's, whose voters repeat nothing

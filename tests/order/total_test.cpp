@@ -319,6 +319,48 @@ TEST(Total, HandsOutTheLastNumbersOfAnOldLogThatComeBehindTheFirstOfTheNew) {
   EXPECT_THAT(lab.take(), ElementsAre("gap 6-6", "7:a7", "8:a8"));
 }
 
+TEST(Total, DoesNotTakeANewLogForAContinuationAfterLostAnnouncements) {
+  for (const bool has_lost : {false, true}) {
+    TotalLab lab;
+    lab.payload(lab.a, 1, 8);
+    lab.number(lab.a, 1, 1, 3);
+    lab.take();
+
+    lab.number(lab.a, 4, 7, 1, 2);  // The new log may have begun at 1, with the events 4 to 6.
+    if (has_lost) lab.order.note_lost_announcements();
+    lab.pass(TotalConfig{}.hole_at_first);
+
+    EXPECT_THAT(lab.take(), ElementsAre("4:a7"));
+    EXPECT_EQ(lab.order.take_missed_log_start(), has_lost);
+    EXPECT_FALSE(lab.order.take_missed_log_start());
+  }
+}
+
+TEST(Total, MissesANewLogWhoseAnnouncementsAreAllLost) {
+  TotalLab lab;
+  lab.payload(lab.a, 1);
+  lab.number(lab.a, 1, 1);
+
+  lab.order.note_lost_announcements();
+  lab.order.on_newest(2, 5);
+
+  EXPECT_TRUE(lab.order.take_missed_log_start());
+}
+
+TEST(Total, DoesNotBlameANewLogForAnnouncementsThatWereLostBeforeIt) {
+  TotalLab lab;
+  lab.payload(lab.a, 1, 2);
+  lab.number(lab.a, 1, 1);
+  lab.order.note_lost_announcements();
+  lab.order.on_newest(1, 1);
+
+  lab.number(lab.a, 2, 2, 1, 2);
+  lab.pass(TotalConfig{}.hole_at_first);
+
+  EXPECT_THAT(lab.take(), ElementsAre("1:a1", "2:a2"));
+  EXPECT_FALSE(lab.order.take_missed_log_start());
+}
+
 TEST(Total, FollowsOtherVotersWhoseLogIsOlder) {
   TotalLab lab;
   lab.payload(lab.a, 1);

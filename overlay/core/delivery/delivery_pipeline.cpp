@@ -355,9 +355,12 @@ void DeliveryPipeline::report_wait(TopicState& topic) {
 
 void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Lost& lost) {
   const auto& [stream, range, expired, key] = lost;
-  if (!topic.is_channel())
+  if (!topic.is_channel()) {
     for (auto& reading : topic.readers.plain())
       if (reading->takes()) reading->reader.on_missed(now, topic.streams[stream].tag(), range.last, peer_.fx);
+  } else if (TotalOrder* total = topic.application_topic().delivery.total(); total && total->begun()) {
+    total->note_lost_announcements();
+  }
   if (may_predate_subscription(topic, lost)) {
     topic.multicast.report_unproven(now, LossCause::late_start, peer_.fx);
     return topic.delivery.start_at(stream, range.last, peer_.fx);
@@ -491,6 +494,7 @@ Shelf DeliveryPipeline::payload_lookup(TopicState& topic) const {
 void DeliveryPipeline::release(Time now, TopicState& topic) {
   resume_revived(topic);
   if (TotalOrder* total = topic.delivery.total()) {
+    if (total->take_missed_log_start()) topic.multicast.report_unproven(now, LossCause::other_log, peer_.fx);
     Shelf lookup = payload_lookup(topic);
     lookup.elsewhere = topic.replication && !topic.replica();
     lookup.at_other_replicas = topic.replication && topic.replication->set.size() > 1;

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+// The replicas of a total order in memory start a new log while a subscriber is cut off. The first events of
+// that log expire before the subscriber returns.
+#include "tests/sim/true_answers.hpp"
+
+namespace boato::sim {
+namespace {
+
+// The parameter is whether the subscriber is a leaf.
+class MissedLog : public TrueAnswers, public testing::WithParamInterface<bool> {
+ protected:
+  // The old log is the longer one, so the numbers of the new one reveal no hole.
+  const Heard& miss_start_of_new_log() {
+    const std::uint32_t subscriber = site.add_device(GetParam());
+    topic = open(0, "t", Contract{.order = Order::total});
+    const Heard& heard = subscribe(subscriber, "t");
+    site.pass(seconds{10});
+    publish(topic, "old log", old_events);
+    site.pass(seconds{10});
+    site.cut_off({subscriber});
+    for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+    for (std::uint32_t node = 0; node < 3; ++node) site.lifecycle().start(node);
+    site.pass(minutes{1});
+    topic = open(0, "t");
+    publish(topic, "expired", 3);
+    site.pass(minutes{12});
+    return heard;
+  }
+
+  static constexpr int old_events = 10;
+  Result<Topic> topic{Errc::no_such};
+};
+INSTANTIATE_TEST_SUITE_P(Leaves, MissedLog, testing::Bool());
+
+TEST_P(MissedLog, IsAGapBeforeItsRetainedEvents) {
+  const Heard& heard = miss_start_of_new_log();
+  publish(topic, "retained");
+  reconnect();
+
+  ASSERT_THAT(heard.events, testing::SizeIs(old_events + 1));
+  EXPECT_EQ(heard.events.back(), "retained");
+  EXPECT_THAT(heard.gaps, testing::Contains("other_log"));
+}
+
+TEST_P(MissedLog, IsAGapIfNoEventIsRetained) {
+  const Heard& heard = miss_start_of_new_log();
+  reconnect();
+
+  EXPECT_THAT(heard.events, testing::SizeIs(old_events));
+  EXPECT_THAT(heard.gaps, testing::Contains("other_log"));
+}
+
+}  // namespace
+}  // namespace boato::sim
