@@ -404,8 +404,10 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
              : std::min(upto, std::max(w.received, s.highest())),
          moved, verdict.expired);
     const Gone* gone = context_.roster.find_gone(s.key().publisher);
-    const bool has_left = gone && (gone->last->flags & wire::flag_leaving) != 0;
-    const bool has_unknown_loss = s.frontier() < upto && !has_left;
+    // A publisher that has left has served each recipient. Replicas receive every event, so if they lack one,
+    // the publisher has left without finishing.
+    const bool has_finished = gone && (gone->last->flags & wire::flag_leaving) != 0 && !context_.replicas;
+    const bool has_unknown_loss = s.frontier() < upto && !has_finished;
     if (has_doubt || has_unknown_loss)
       UnknownLoss{LossCause::publisher_gone, context_.tag,
                   context_.self.wall_us(std::min(std::exchange(w.doubt_since, never), w.whole_at))}
@@ -433,6 +435,8 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
 // Says what we have above what was vouched for; `tell`: shows our entry as well.
 // The list of runs is limited, so all numbers below `from` are listed as one run.
 void Voucher::question(Watch& w, std::uint64_t to, bool tell, Effects& fx, Seq from) {
+  // Only the publisher knows whether the stream has gone on, and an answer does not name its sender.
+  if (to != ring_place(context_.streams[w.stream].key().publisher)) w.asked_since = w.whole_at;
   // During a long wait, the received events leave the cache. Each answer would bring them again.
   constexpr unsigned long_wait_attempts = 8;
   if (context_.replicas && w.attempts > long_wait_attempts && from == Seq{}) {
