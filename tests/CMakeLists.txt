@@ -318,6 +318,7 @@ if(BOATO_BUILD_TESTS)
     set_tests_properties(cli.many_publishers PROPERTIES LABELS "cli;slow" TIMEOUT 1800)
   endif()
   boato_test(ended
+    core/busy_replica_test.cpp
     core/ended_test.cpp
     core/identity_test.cpp
     core/old_log_test.cpp

@@ -171,6 +171,8 @@ void PullServer::send_busy(const LinkInfo& to, Effects& fx) const {
 // Earlier answers must have left the queues, or a slow peer would be sent the same events again and again.
 bool PullServer::has_capacity(const LinkInfo& to) const {
   if (to.repair_backlog > context_.config.answer_left_max) return false;
+  // Only disk replicas have the older events, and history readers can fill their budget for minutes.
+  if (to.repair_backlog == 0 && judge_.is_disk_replica()) return true;
   std::size_t backlog = 0;
   for (const LinkInfo& link : context_.links.all()) backlog += link.repair_backlog;
   return backlog <= context_.config.answers_left_max;
