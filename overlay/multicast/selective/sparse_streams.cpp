@@ -143,12 +143,23 @@ Time SparseStreams::orphans_revealed_at() const {
 
 void SparseStreams::on_member(Time now, const PeerId& peer) {
   std::erase_if(early_news_, [&](const EarlyNews& early) {
-    const wire::StreamNews& item = early.news;
-    const auto stream =
-        item.publisher == peer ? find_or_add(now, {peer, item.incarnation}, item.upto) : std::nullopt;
-    if (stream) hear(now, *stream, item.upto, LinkId{});
-    return stream.has_value();
+    return early.news.publisher == peer && follow(now, early.news);
   });
+}
+
+// Replicas name the ended streams of their topics.
+void SparseStreams::on_absence(Time now) {
+  if (context_.replicas) return;
+  was_absent_ = true;
+  std::erase_if(early_news_, [&](const EarlyNews& early) {
+    return early.orphaned_at != Time::min() && follow(now, early.news);
+  });
+}
+
+bool SparseStreams::follow(Time now, const wire::StreamNews& item) {
+  const auto stream = find_or_add(now, {item.publisher, item.incarnation}, item.upto);
+  if (stream) hear(now, *stream, item.upto, LinkId{});
+  return stream.has_value();
 }
 
 void SparseStreams::on(Time now, const LinkInfo& from, const wire::Vouched& vouched, const EventRef& body,
@@ -187,7 +198,8 @@ std::optional<StreamIndex> SparseStreams::find_or_add(Time now, const StreamKey&
                                     : context_.roster.find_gone(key.publisher) != nullptr;
   // A retired stream can have later events, if their only holders were out of reach when it was retired.
   const Tombstone* retired = context_.streams.retired().find(stream_tag_in(context_, key));
-  const bool takes_ended = (retired ? retired->frontier < upto : was_member) && participation_.started() &&
+  const bool takes_ended = (retired ? retired->frontier < upto : was_member || was_absent_) &&
+                           participation_.started() &&
                            context_.streams.size() < context_.config.again_batches_max;
   if (!(is_member || takes_ended) || !participation_.receiving()) return std::nullopt;
   const StreamSet::Place place = context_.streams.find_or_add(now, key);
