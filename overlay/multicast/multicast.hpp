@@ -235,7 +235,7 @@ class Multicast {
     start_positions_.report_unproven(now, cause, fx);
   }
   void clear_moved() { sparse_.clear_moved(); }
-  void on_absence(Time now) { sparse_.on_absence(now); }
+  void on_absence(Time now, Time since) { sparse_.on_absence(now, since); }
   [[nodiscard]] Time orphans_revealed_at() const { return sparse_.orphans_revealed_at(); }
 
   // --- Links, members and time.

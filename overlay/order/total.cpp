@@ -267,8 +267,8 @@ void TotalOrder::go_on_from_old_log() {
 
 void TotalOrder::on_newest(std::uint64_t generation, std::uint64_t number) {
   if (next_ == 0 || old_) return;
-  if (heard_ && generation >= generation_ && std::exchange(lost_announcements_, false))
-    missed_log_start_ = generation > generation_ && number > 0;
+  if (generation >= generation_ && std::exchange(lost_announcements_, false))
+    missed_log_start_ = heard_ && generation > generation_ && number > 0;
   if (heard_ && generation != generation_) return;
   newest_ = std::max(newest_, number);
   // A gap for these numbers must not cover those of a later log.

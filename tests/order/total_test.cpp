@@ -361,6 +361,20 @@ TEST(Total, DoesNotBlameANewLogForAnnouncementsThatWereLostBeforeIt) {
   EXPECT_FALSE(lab.order.take_missed_log_start());
 }
 
+TEST(Total, DoesNotBlameANewLogForAnnouncementsThatExpiredBeforeTheFirstNumber) {
+  TotalLab lab;
+  lab.order.note_lost_announcements();
+  lab.order.on_newest(1, 1);
+  lab.payload(lab.a, 1, 2);
+  lab.number(lab.a, 1, 1);
+
+  lab.number(lab.a, 2, 2, 1, 2);
+  lab.pass(TotalConfig{}.hole_at_first);
+
+  EXPECT_THAT(lab.take(), ElementsAre("1:a1", "2:a2"));
+  EXPECT_FALSE(lab.order.take_missed_log_start());
+}
+
 TEST(Total, FollowsOtherVotersWhoseLogIsOlder) {
   TotalLab lab;
   lab.payload(lab.a, 1);

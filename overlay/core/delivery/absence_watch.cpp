@@ -402,7 +402,7 @@ void AbsenceWatch::watch_crowded_topics(Time now) {
 
 void AbsenceWatch::give_gap(Time now, const TopicState& topic, Time since) {
   if (topic.uses.delivers()) report(topic.tag, since);
-  topics_.edit(topic).multicast.on_absence(now);
+  topics_.edit(topic).multicast.on_absence(now, since);
   tell_leaves(now, topic, since);
   witnesses_.note_gap(now, topic.tag);
 }

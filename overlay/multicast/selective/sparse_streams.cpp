@@ -148,12 +148,12 @@ void SparseStreams::on_member(Time now, const PeerId& peer) {
 }
 
 // Replicas name the ended streams of their topics.
-void SparseStreams::on_absence(Time now) {
+void SparseStreams::on_absence(Time now, Time since) {
+  constexpr Duration news_arrives_within = std::chrono::minutes{1};
   if (context_.replicas) return;
-  was_absent_ = true;
-  std::erase_if(early_news_, [&](const EarlyNews& early) {
-    return early.orphaned_at != Time::min() && follow(now, early.news);
-  });
+  follows_strangers_until_ = now + news_arrives_within;
+  std::erase_if(early_news_,
+                [&](const EarlyNews& early) { return early.orphaned_at > since && follow(now, early.news); });
 }
 
 bool SparseStreams::follow(Time now, const wire::StreamNews& item) {
@@ -198,9 +198,9 @@ std::optional<StreamIndex> SparseStreams::find_or_add(Time now, const StreamKey&
                                     : context_.roster.find_gone(key.publisher) != nullptr;
   // A retired stream can have later events, if their only holders were out of reach when it was retired.
   const Tombstone* retired = context_.streams.retired().find(stream_tag_in(context_, key));
-  const bool takes_ended = (retired ? retired->frontier < upto : was_member || was_absent_) &&
-                           participation_.started() &&
-                           context_.streams.size() < context_.config.again_batches_max;
+  const bool takes_ended =
+      (retired ? retired->frontier < upto : was_member || now < follows_strangers_until_) &&
+      participation_.started() && context_.streams.size() < context_.config.again_batches_max;
   if (!(is_member || takes_ended) || !participation_.receiving()) return std::nullopt;
   const StreamSet::Place place = context_.streams.find_or_add(now, key);
   if (place.found == StreamSet::Found::full) return std::nullopt;

@@ -45,9 +45,9 @@ class SparseStreams {
   [[nodiscard]] bool on_parent(Time now, const HaveEntry& entry, std::uint16_t filter);
   // Applies the NEWS that came before this member's roster entry.
   void on_member(Time now, const PeerId& peer);
-  // Publishers may have come and gone while this member was absent. It then follows the streams that NEWS
-  // names, because a neighbour may still hold their events.
-  void on_absence(Time now);
+  // Publishers may have come and gone while this member was absent. For a while it follows the streams that
+  // NEWS names, because a neighbour may still hold their events.
+  void on_absence(Time now, Time since);
 
   void on(Time now, const LinkInfo& from, const wire::News& news);
   void on(Time now, const LinkInfo& from, const wire::Vouched& vouched, const EventRef& body, Effects& fx);
@@ -84,7 +84,7 @@ class SparseStreams {
   // The newest NEWS of streams whose publisher is not in the roster. A neighbour sends each only once.
   std::vector<EarlyNews> early_news_;
   std::uint16_t filter_tag_ = 0;  // The interest_tag() of this member's filter, or 0 if it receives nothing.
-  bool was_absent_ = false;
+  Time follows_strangers_until_ = Time::min();
   std::uint64_t lost_ = 0;
   Time orphans_revealed_at_ = Time::min();
 };

@@ -112,7 +112,7 @@ class Voucher {
     Seq refused;         // highest number that came and found no room
     Seq whole_from;      // above it our interest was what it is
     Time shown_at{};     // when a holder was last asked
-    Time asked_since{};  // no answer has brought progress since then
+    Time asked_since{};  // what `whole_at` becomes with a complete answer
     Seq received;        // the highest number that had come by then
     Time due = never;
     Duration every{0};
@@ -122,7 +122,7 @@ class Voucher {
     Round round = Round::offer;     // at again_at
     Time orphan_since = never;      // its publisher is no member any more
     Time heard_at{};                // it was heard to go on: its publisher may live
-    Time whole_at{};                // when an answer last showed that nothing was missing
+    Time whole_at{};                // when the publisher last showed that nothing was missing
     Time doubt_since = never;       // events for this member may lie above all that it has received
     Time again_at = never;          // what we hold is handed on
     std::vector<Seq> seen_again{};  // batches that somebody else has handed out again since
