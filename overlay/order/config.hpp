@@ -22,6 +22,9 @@ struct TotalConfig {
   // number is shorter, because the beginning of a topic has often expired.
   Duration hole_at_first = std::chrono::seconds{5};
   Duration hole_wait = std::chrono::seconds{60};
+  // A request for the newest number is repeated after this time, which doubles up to the maximum.
+  Duration ask_voter_after = std::chrono::seconds{1};
+  Duration ask_voter_after_max = std::chrono::seconds{30};
   std::size_t runs_max = 262'144;  // x 48 B; beyond it the oldest numbers are given up
   std::size_t refused_max = 4096;  // x 48 B; events beyond are let go with the next number of their stream
   // Payload that had come, or was our own, and has left the cache before its turn.

@@ -197,7 +197,7 @@ void TotalOrder::end() {
   runs_.clear();
   refused_.clear();
   old_.reset();
-  lost_announcements_ = false;
+  voter_query_.reset();
   next_ = 0;
   ask_at_ = hole_at_ = never;
   recall_.reset();
@@ -252,7 +252,7 @@ void TotalOrder::notify_renumbered(std::uint64_t generation, Effects& fx) {
 // No lower number of the new log has come, so one who knew the old log has founded it: those below are the
 // old one's, and a record of them that came late is as good as one that came in time.
 void TotalOrder::go_on_from_old_log() {
-  if (std::exchange(lost_announcements_, false)) missed_log_start_ = true;
+  if (std::exchange(voter_query_, std::nullopt)) missed_log_start_ = true;
   old_below_ = runs_.front().number;
   next_ = std::max(next_, std::min(old_->due, old_below_));
   for (std::size_t i = 0; i < old_->runs.size(); ++i) {
@@ -267,7 +267,8 @@ void TotalOrder::go_on_from_old_log() {
 
 void TotalOrder::on_newest(std::uint64_t generation, std::uint64_t number) {
   if (next_ == 0 || old_) return;
-  if (generation >= generation_ && std::exchange(lost_announcements_, false))
+  // A voter that has restarted names no generation until it sees an announcement.
+  if (generation > 0 && generation >= generation_ && std::exchange(voter_query_, std::nullopt))
     missed_log_start_ = heard_ && generation > generation_ && number > 0;
   if (heard_ && generation != generation_) return;
   newest_ = std::max(newest_, number);
@@ -471,6 +472,9 @@ void TotalOrder::plan(Time now) {
 
 void TotalOrder::on_deadline(Time now, Effects& fx) {
   if (ask_at_ <= now) ask_at_ = now + std::chrono::seconds{1};
+  if (voter_query_ && voter_query_->at <= now)
+    voter_query_ = VoterQuery{now + voter_query_->repeat_after,
+                              std::min(2 * voter_query_->repeat_after, config_.ask_voter_after_max)};
   // A process that has slept has asked nobody meanwhile.
   if (hole_at_ < now - std::chrono::seconds{1}) hole_at_ = now + config_.hole_at_first;
   if (hole_at_ > now) return;

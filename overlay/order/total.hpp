@@ -86,8 +86,17 @@ class TotalOrder {
   void on_newest(std::uint64_t generation, std::uint64_t number);
   // A voter has this generation, of which no number has come yet.
   void report_new_log(std::uint64_t generation, Effects& fx);
-  // The order channel has given up on some announcements. They may have been the first ones of a new log.
-  void note_lost_announcements() { lost_announcements_ = true; }
+  // The order channel has given up on some announcements. They may have been the newest ones, or the first
+  // ones of a new log, so a voter must be asked until it answers.
+  void note_lost_announcements(Time now) { voter_query_ = VoterQuery{now, config_.ask_voter_after}; }
+  // Whether that request is due. Call it before on_deadline(), which plans the next one. The request waits
+  // during a hole, because the answer of a voter that is still refilling would count as evidence for it.
+  [[nodiscard]] bool asks_voter(Time now) const {
+    return voter_query_ && voter_query_->at <= now && !has_hole();
+  }
+  void on_voter_linked(Time now) {
+    if (voter_query_) voter_query_->at = now;
+  }
   // True once after numbers of a new log may have been skipped. No gap by number can name them, because the
   // announcements do not say where a log begins.
   [[nodiscard]] bool take_missed_log_start() { return std::exchange(missed_log_start_, false); }
@@ -113,7 +122,8 @@ class TotalOrder {
   void extend_hole(Time now) { hole_at_ = now + std::chrono::milliseconds{250}; }
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const {
-    return std::min({ask_at_, hole_at_, recall_ && recall_->awaited ? recall_->ask_at : never});
+    return std::min({ask_at_, hole_at_, recall_ && recall_->awaited ? recall_->ask_at : never,
+                     voter_query_ ? voter_query_->at : never});
   }
   [[nodiscard]] bool asks(Time now) const { return ask_at_ <= now; }  // before on_deadline: see each_missing
 
@@ -171,6 +181,10 @@ class TotalOrder {
     std::uint64_t generation_max = 0;
     std::uint64_t since_us = 0;
   };
+  struct VoterQuery {
+    Time at;
+    Duration repeat_after;
+  };
   static std::size_t cost(const Held& item) {
     return item.bytes.empty() ? 0 : item.bytes.size() + sizeof(Held);
   }
@@ -211,11 +225,12 @@ class TotalOrder {
   std::uint64_t notified_generation_ = 0, notified_at_ = 0;  // Of the last `renumbered`, and `next_` then.
   std::uint64_t newest_ = 0;                                 // see on_newest
   Time subscribed_at_ = never;
-  bool heard_ = false;               // of any generation
-  bool may_miss_log_ = false;        // it began at number 1, and has reported no missed log
-  bool first_ = true;                // nothing has gone out since begin()
-  bool lost_announcements_ = false;  // No voter has confirmed the generation since.
+  bool heard_ = false;         // of any generation
+  bool may_miss_log_ = false;  // it began at number 1, and has reported no missed log
+  bool first_ = true;          // nothing has gone out since begin()
   bool missed_log_start_ = false;
+  // Set from a loss of announcements until a voter has named its generation.
+  std::optional<VoterQuery> voter_query_;
   std::optional<OldLog> old_;
   std::optional<ExpectedLog> expected_;
   std::uint64_t old_below_ = 0;  // numbers below are an old log's, whose voters repeat nothing

@@ -327,7 +327,7 @@ TEST(Total, DoesNotTakeANewLogForAContinuationAfterLostAnnouncements) {
     lab.take();
 
     lab.number(lab.a, 4, 7, 1, 2);  // The new log may have begun at 1, with the events 4 to 6.
-    if (has_lost) lab.order.note_lost_announcements();
+    if (has_lost) lab.order.note_lost_announcements(lab.now);
     lab.pass(TotalConfig{}.hole_at_first);
 
     EXPECT_THAT(lab.take(), ElementsAre("4:a7"));
@@ -341,7 +341,7 @@ TEST(Total, MissesANewLogWhoseAnnouncementsAreAllLost) {
   lab.payload(lab.a, 1);
   lab.number(lab.a, 1, 1);
 
-  lab.order.note_lost_announcements();
+  lab.order.note_lost_announcements(lab.now);
   lab.order.on_newest(2, 5);
 
   EXPECT_TRUE(lab.order.take_missed_log_start());
@@ -351,7 +351,7 @@ TEST(Total, DoesNotBlameANewLogForAnnouncementsThatWereLostBeforeIt) {
   TotalLab lab;
   lab.payload(lab.a, 1, 2);
   lab.number(lab.a, 1, 1);
-  lab.order.note_lost_announcements();
+  lab.order.note_lost_announcements(lab.now);
   lab.order.on_newest(1, 1);
 
   lab.number(lab.a, 2, 2, 1, 2);
@@ -363,7 +363,7 @@ TEST(Total, DoesNotBlameANewLogForAnnouncementsThatWereLostBeforeIt) {
 
 TEST(Total, DoesNotBlameANewLogForAnnouncementsThatExpiredBeforeTheFirstNumber) {
   TotalLab lab;
-  lab.order.note_lost_announcements();
+  lab.order.note_lost_announcements(lab.now);
   lab.order.on_newest(1, 1);
   lab.payload(lab.a, 1, 2);
   lab.number(lab.a, 1, 1);
@@ -373,6 +373,58 @@ TEST(Total, DoesNotBlameANewLogForAnnouncementsThatExpiredBeforeTheFirstNumber) 
 
   EXPECT_THAT(lab.take(), ElementsAre("1:a1", "2:a2"));
   EXPECT_FALSE(lab.order.take_missed_log_start());
+}
+
+TEST(Total, AsksAVoterAboutLostAnnouncementsUntilOneAnswers) {
+  TotalLab lab;
+  lab.payload(lab.a, 1);
+  lab.number(lab.a, 1, 1);
+  lab.order.note_lost_announcements(lab.now);
+
+  std::vector<std::int64_t> waits;
+  while (waits.size() < 8) {
+    const Duration wait = lab.order.next_deadline() - lab.now;
+    waits.push_back(std::chrono::duration_cast<std::chrono::seconds>(wait).count());
+    EXPECT_TRUE(lab.order.asks_voter(lab.now + wait));
+    lab.pass(wait);
+  }
+  lab.order.on_newest(1, 1);
+
+  EXPECT_THAT(waits, ElementsAre(0, 1, 2, 4, 8, 16, 30, 30));
+  EXPECT_EQ(lab.order.next_deadline(), never);
+}
+
+TEST(Total, AsksAVoterAtOnceWhenItIsLinked) {
+  TotalLab lab;
+  lab.order.note_lost_announcements(lab.now);
+  lab.pass({});
+  ASSERT_FALSE(lab.order.asks_voter(lab.now));
+
+  lab.order.on_voter_linked(lab.now);
+
+  EXPECT_TRUE(lab.order.asks_voter(lab.now));
+}
+
+TEST(Total, TakesNoAnswerFromAVoterThatKnowsNoGeneration) {
+  TotalLab lab;
+  lab.order.note_lost_announcements(lab.now);
+
+  lab.order.on_newest(0, 0);
+
+  EXPECT_TRUE(lab.order.asks_voter(lab.now));
+}
+
+TEST(Total, AsksNoVoterForTheNewestNumberDuringAHole) {
+  TotalLab lab;
+  lab.payload(lab.a, 1, 3);
+  lab.number(lab.a, 1, 1);
+  lab.number(lab.a, 3, 3);
+  lab.order.note_lost_announcements(lab.now);
+  EXPECT_FALSE(lab.order.asks_voter(lab.now));
+
+  lab.number(lab.a, 2, 2);
+
+  EXPECT_TRUE(lab.order.asks_voter(lab.now));
 }
 
 TEST(Total, FollowsOtherVotersWhoseLogIsOlder) {

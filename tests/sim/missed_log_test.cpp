@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// The replicas of a total order in memory start a new log while a subscriber is cut off. The first events of
-// that log expire before the subscriber returns.
+// Announcements of a total order in memory expire while a subscriber is cut off, so that no later number
+// reveals the loss.
 #include "tests/sim/true_answers.hpp"
 
 namespace boato::sim {
 namespace {
 
-// The parameter is whether the subscriber is a leaf.
+// The replicas start a new log meanwhile. The parameter is whether the subscriber is a leaf.
 class MissedLog : public TrueAnswers, public testing::WithParamInterface<bool> {
  protected:
   // The old log is the longer one, so the numbers of the new one reveal no hole.
@@ -48,6 +48,33 @@ TEST_P(MissedLog, IsAGapIfNoEventIsRetained) {
 
   EXPECT_THAT(heard.events, testing::SizeIs(old_events));
   EXPECT_THAT(heard.gaps, testing::Contains("other_log"));
+}
+
+using MissedNewestNumbers = TrueAnswers;
+
+TEST_F(MissedNewestNumbers, AreAGapAlthoughNoReplicaWasLinkedWhenTheyWereGivenUp) {
+  const std::uint32_t subscriber = site.add_device(false);
+  const std::uint32_t witness = site.add_device(false);
+  const auto topic = open(0, "t", Contract{.order = Order::total});
+  const Heard& heard = subscribe(subscriber, "t");
+  subscribe(witness, "t");
+  site.pass(seconds{10});
+  publish(topic, "delivered");
+  site.pass(seconds{10});
+  site.cut_off({subscriber});
+  publish(topic, "expired", 3);
+  site.pass(minutes{12});
+
+  site.cut_off({subscriber, witness});
+  site.pass(minutes{15});
+  reconnect();
+
+  EXPECT_THAT(heard.events, ElementsAre("delivered"));
+  std::vector<std::pair<std::uint64_t, std::uint64_t>> numbers;
+  for (const Seen& seen : heard.items)
+    if (const auto* gap = std::get_if<Gap>(&seen.item); gap != nullptr && gap->cause.empty())
+      numbers.emplace_back(gap->first, gap->last);
+  EXPECT_THAT(numbers, ElementsAre(testing::Pair(2, 4)));
 }
 
 }  // namespace

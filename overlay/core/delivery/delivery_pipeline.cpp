@@ -319,6 +319,8 @@ void DeliveryPipeline::on_newest_number(Time now, const LinkInfo& from, TopicSta
 
 void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
   if (topic.ordering) queries_.report_generation(now, topic);
+  if (const TotalOrder* total = topic.delivery.total(); total && total->asks_voter(now))
+    queries_.request_newest_number(topic);
   if (const TotalOrder* total = topic.delivery.total(); total && total->asks(now)) {
     if (total->has_hole())
       topic.look_for_announcements(now, total->next_number());
@@ -359,7 +361,7 @@ void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Los
     for (auto& reading : topic.readers.plain())
       if (reading->takes()) reading->reader.on_missed(now, topic.streams[stream].tag(), range.last, peer_.fx);
   } else if (TotalOrder* total = topic.application_topic().delivery.total(); total && total->begun()) {
-    total->note_lost_announcements();
+    total->note_lost_announcements(now);
   }
   if (may_predate_subscription(topic, lost)) {
     topic.multicast.report_unproven(now, LossCause::late_start, peer_.fx);
@@ -379,8 +381,6 @@ void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Los
 
 void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const Puller::Lost> ranges) {
   resume_revived(topic);
-  // If these were the newest announcements, no later number reveals the loss.
-  if (topic.is_channel() && !ranges.empty()) queries_.request_newest_number(topic);
   for (const Puller::Lost& lost : ranges) report_gap(now, topic, lost);
   if (!topic.multicast.take_unconfirmed_loss()) return;
   topic.multicast.report_unproven(now, LossCause::publisher_gone, peer_.fx);

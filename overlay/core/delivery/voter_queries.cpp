@@ -8,6 +8,7 @@
 #include "overlay/wire/configuration_number.hpp"
 
 #include <array>
+#include <vector>
 
 namespace boato {
 namespace {
@@ -34,11 +35,14 @@ const LinkInfo* VoterQueries::pick_voter(const TopicState& topic) {
   std::uint64_t linked = 0;
   for (const PeerId& voter : voters)
     if (const LinkInfo* link = peer_.links.find(voter); link && peer_.rng.below(++linked) == 0) picked = link;
-  if (picked) return picked;
+  if (!picked) dial_any(topic, voters);
+  return picked;
+}
+
+void VoterQueries::dial_any(const TopicState& topic, std::span<const PeerId> voters) {
   const PeerId& voter = voters[static_cast<std::size_t>(peer_.rng.below(voters.size()))];
   if (const auto addresses = peer_.addresses_of(topic, voter); voter != peer_.self.id && !addresses.empty())
     peer_.fx.dial({voter, addresses});
-  return nullptr;
 }
 
 void VoterQueries::request_evicted(Time now, TopicState& topic) {
@@ -54,10 +58,19 @@ void VoterQueries::request_evicted(Time now, TopicState& topic) {
   peer_.fx.count(Counter::pulls_sent);
 }
 
-void VoterQueries::request_newest_number(const TopicState& channel) {
-  for (const PeerId& voter : channel.replication->set.voters())
+void VoterQueries::request_newest_number(TopicState& topic) {
+  const TopicState& channel = topic.channel();
+  const auto voters = topic.replication->set.voters();
+  if (voters.size() == 1 && voters.front() == peer_.self.id)
+    return topic.delivery.total()->on_newest(channel.multicast.mark_generation(), channel.multicast.mark());
+  std::vector<PeerId> unlinked;
+  for (const PeerId& voter : voters) {
     if (const LinkInfo* link = peer_.links.find(voter))
       peer_.fx.send(link->id, Flow::control, wire::StartAsk{channel.tag, false});
+    else if (voter != peer_.self.id)
+      unlinked.push_back(voter);
+  }
+  if (!unlinked.empty()) dial_any(topic, unlinked);
 }
 
 void VoterQueries::request_commit_state(Time now, TopicState& topic) {

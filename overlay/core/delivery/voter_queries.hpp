@@ -6,6 +6,8 @@
 #include "overlay/core/base/peer_context.hpp"
 #include "overlay/wire/order_messages.hpp"
 
+#include <span>
+
 namespace boato {
 
 class VoterQueries {
@@ -19,12 +21,13 @@ class VoterQueries {
   void answer_commit_state(const LinkInfo& from, const TopicState& topic, const wire::Decided& request);
   // Reports the highest known generation until a voter confirms that the log has reached it.
   void report_generation(Time now, TopicState& topic);
-  // The answer is a START_TELL.
-  void request_newest_number(const TopicState& channel);
+  // Asks the linked voters, and dials another one. The answer is a START_TELL on the order channel.
+  void request_newest_number(TopicState& topic);
   void on_generation(const LinkInfo& from, TopicState& topic, const wire::KnownGeneration& message);
 
  private:
   [[nodiscard]] const LinkInfo* pick_voter(const TopicState& topic);
+  void dial_any(const TopicState& topic, std::span<const PeerId> voters);
 
   PeerContext& peer_;
 };
