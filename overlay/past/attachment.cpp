@@ -10,7 +10,8 @@ namespace boato {
 namespace {
 
 constexpr Duration attach_retry = std::chrono::milliseconds{100};
-// Attach numbers rise by this; the rest is drawn, so that two that attach at once differ.
+// Attach numbers rise by this step. The remainder is random, so that two readers that attach at once differ.
+// A reader keeps its remainder when it takes the cursor back, so that a successor can recognise it.
 constexpr std::uint64_t attach_step = 1 << 16;
 
 StreamKey key_of(const StreamSpan& span) { return {span.publisher, span.incarnation}; }
@@ -132,11 +133,25 @@ bool Attachment::on(Time now, const LinkInfo& from, const wire::CursorTell& tell
   return true;
 }
 
+bool Attachment::is_predecessor(const CursorOwner& owner) const {
+  return std::ranges::any_of(predecessors_, [&](const CursorOwner& earlier) {
+    return earlier.peer == owner.peer && earlier.attach % attach_step == owner.attach % attach_step;
+  });
+}
+
 // A replica has said who has the cursor.
 void Attachment::hear(Time now, Voter& voter, const CursorOwner& owner) {
-  voter.rival = state_ == State::doubting && owner_ < owner;
+  if (state_ == State::looking && owner.attach > 0 && !is_predecessor(owner)) predecessors_.push_back(owner);
   rival_ = std::max(rival_, owner);
-  if (voter.rival) doubts_since_ = std::min(doubts_since_, now);
+  if (state_ == State::doubting && owner_ < owner) {
+    doubts_since_ = std::min(doubts_since_, now);
+    // A predecessor takes the cursor back if it believes that this reader has died, so it is no rival. An
+    // answer that names no rival clears none, because it may be older than the one that did.
+    if (!is_predecessor(owner)) {
+      voter.rival = true;
+      successor_ = std::max(successor_, owner);
+    }
+  }
   const auto count = [&](bool rival) {
     return static_cast<std::size_t>(
         std::ranges::count_if(voters_, [&](const Voter& v) { return v.told && v.rival == rival; }));
@@ -145,13 +160,14 @@ void Attachment::hear(Time now, Voter& voter, const CursorOwner& owner) {
   const Duration waited = doubts_since_ == never ? Duration{} : now - doubts_since_;
   // 422: one replica's word is enough
   if (rivals >= quorum || (rivals > 0 && BOATO_MUTANT(422))) {
-    owner_ = rival_;
+    owner_ = successor_;
     state_ = State::fenced;
     doubts_since_ = never;
     return;
   }
   const bool nobodys = others > context_.set.size() - quorum;  // no quorum has it as another one's
-  if (rivals + others >= quorum && (rivals == 0 || (nobodys && waited >= context_.config.retake_after)))
+  const bool is_contested = state_ == State::doubting && owner_ < successor_;
+  if (rivals + others >= quorum && (!is_contested || (nobodys && waited >= context_.config.retake_after)))
     take_over(now);
 }
 
@@ -159,9 +175,11 @@ void Attachment::take_over(Time now) {
   const bool was_owner = std::exchange(state_, State::taking) == State::doubting;
   for (Voter& each : voters_) each.asked = 0;  // was asked, not told
   // An owner without a rival keeps its number, or it could overtake a successor that attaches just now.
-  if (!was_owner || owner_ < rival_)
-    owner_ = {(std::max(owner_, rival_).attach / attach_step + 1) * attach_step + rng_.below(attach_step),
+  if (!was_owner || owner_ < rival_) {
+    const std::uint64_t remainder = was_owner ? owner_.attach % attach_step : rng_.below(attach_step);
+    owner_ = {(std::max(owner_, rival_).attach / attach_step + 1) * attach_step + remainder,
               context_.self.id};
+  }
   save(now);
 }
 

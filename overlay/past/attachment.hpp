@@ -104,6 +104,7 @@ class Attachment {
   [[nodiscard]] bool dropping() const { return forgets_ && state_ == State::attached; }
   void join(const StreamSpan& span, std::uint64_t version);
   void hear(Time now, Voter& voter, const CursorOwner& owner);
+  [[nodiscard]] bool is_predecessor(const CursorOwner& owner) const;
   void take_over(Time now);
   void look_anew(Time now, State state);
   void ask(Time now, Effects& fx);
@@ -114,8 +115,11 @@ class Attachment {
   const std::string name_;
   Rng rng_;
   State state_ = State::looking;
-  CursorOwner owner_;                // we, from taking on; fenced: who has it
-  CursorOwner rival_;                // the greatest that was heard of
+  CursorOwner owner_;      // we, from taking on; fenced: who has it
+  CursorOwner rival_;      // the greatest that was heard of
+  CursorOwner successor_;  // The greatest of those that are not predecessors.
+  // The owners that the replicas named before this reader took the cursor.
+  std::vector<CursorOwner> predecessors_;
   Time doubts_since_ = never;        // some replica has it as another one's
   std::vector<Position> positions_;  // by stream
   bool begun_ = false, known_ = false, forgets_ = false;

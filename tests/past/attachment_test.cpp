@@ -13,10 +13,11 @@ using lab::peer;
 
 class AttachmentTest : public ::testing::Test, protected lab::ReplicaLab {
  protected:
-  AttachmentTest() {
+  // `found` is the owner that the replicas name at first.
+  explicit AttachmentTest(const CursorOwner& found = {}) {
     for (const std::uint8_t voter : all) link(voter);
     cursor.start(now);
-    for (const std::uint8_t voter : quorum) hear(voter, wire::CursorVerb::look, 0, {});
+    for (const std::uint8_t voter : quorum) hear(voter, wire::CursorVerb::look, found.attach, found.peer);
     attach();
     EXPECT_TRUE(cursor.attached());
   }
@@ -50,6 +51,7 @@ class AttachmentTest : public ::testing::Test, protected lab::ReplicaLab {
 
   static constexpr std::array<std::uint8_t, 3> all{2, 3, 4};
   static constexpr std::array<std::uint8_t, 2> quorum{2, 3};
+  static constexpr std::uint64_t step = 1 << 16;
   PastConfig config;
   TopicTag tag{7};
   ReaderId reader{1};
@@ -57,6 +59,13 @@ class AttachmentTest : public ::testing::Test, protected lab::ReplicaLab {
   Attachment cursor{Attachment::Context{config, self, links, set, tag}, reader, "billing", Rng{1}};
   std::uint64_t number = 0, saved = 0;
   const PeerId other = peer(9);
+};
+
+// The reader has taken the cursor from the other peer.
+class Successor : public AttachmentTest {
+ protected:
+  static constexpr std::uint64_t earlier = step + 77;
+  Successor() : AttachmentTest{{earlier, peer(9)}} {}
 };
 
 TEST_F(AttachmentTest, OneReplicaDoesNotTakeItFromItsOwner) {
@@ -88,6 +97,44 @@ TEST_F(AttachmentTest, WhatNoQuorumHasAsAnothersIsTakenBack) {
   EXPECT_TRUE(cursor.attached());
   EXPECT_FALSE(cursor.doubts());
   EXPECT_GT(number, before + 1) << "the other one is fenced if it comes back";
+}
+
+TEST_F(AttachmentTest, AnAnswerThatWasOvertakenDoesNotEndTheDoubt) {
+  const std::uint64_t before = number;
+  hear(4, wire::CursorVerb::save, before + 1, other);
+  hear(4, wire::CursorVerb::look, before, self.id);
+  hear(2, wire::CursorVerb::look, before, self.id);
+  ASSERT_TRUE(ask()) << "it must not overtake the successor";
+
+  hear(3, wire::CursorVerb::look, before + 1, other);
+  EXPECT_TRUE(cursor.fenced());
+}
+
+TEST_F(AttachmentTest, ItKeepsTheRemainderOfItsNumberWhenItTakesTheCursorBack) {
+  const std::uint64_t before = number;
+  hear(4, wire::CursorVerb::save, before + 1, other);
+  wait(config.retake_after);
+  for (const std::uint8_t voter : quorum) hear(voter, wire::CursorVerb::look, before, self.id);
+  attach();
+  EXPECT_GT(number, before);
+  EXPECT_EQ(number % step, before % step);
+}
+
+TEST_F(Successor, DoesNotYieldToAPredecessorThatHasTakenTheCursorBack) {
+  const std::uint64_t retaken = earlier + (5 * step);
+  for (const std::uint8_t voter : quorum) hear(voter, wire::CursorVerb::save, retaken, other);
+  ASSERT_FALSE(cursor.fenced());
+  EXPECT_TRUE(cursor.doubts());
+
+  attach();
+  EXPECT_TRUE(cursor.attached());
+  EXPECT_GT(number, retaken);
+}
+
+TEST_F(Successor, YieldsToANewReaderAtThePeerOfItsPredecessor) {
+  for (const std::uint8_t voter : quorum)
+    hear(voter, wire::CursorVerb::save, earlier + (5 * step) + 1, other);
+  EXPECT_TRUE(cursor.fenced());
 }
 
 TEST_F(AttachmentTest, ItStaysInDoubtWhileTooFewReplicasAnswer) {

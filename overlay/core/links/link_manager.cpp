@@ -118,7 +118,8 @@ void LinkManager::report_link_up(Time now, TopicState& topic, const LinkInfo& li
     topic.replication->holder->tell(peer_.fx);
   }
   topic.readers.on_link_up(now);
-  if (TotalOrder* total = topic.delivery.total(); total && topic.replication->set.has(link.peer))
+  if (TotalOrder* total = topic.delivery.total();
+      total && topic.replication && topic.replication->set.has(link.peer))
     total->on_voter_linked(now);
   if (OrderVoter* voter = topic.voter()) voter->on_link_up(now, link);
   topics_.schedule_sequencer(topic);
