@@ -27,8 +27,10 @@ struct PastConfig {
   Duration unsure_after = std::chrono::seconds{5};
   std::size_t spans_max = 64;                       // asked for in one question
   std::size_t cached_bytes = std::size_t{1} << 20;  // taken from the own cache at a time
-  std::size_t streams_max = 1'048'576;              // x 290 B
-  std::size_t readers_max = 2048;                   // of one topic at one peer
+  // Early batches of a causal history, within the ReadBudget. It has room for the largest answer.
+  std::size_t reorder_bytes = std::size_t{16} << 20;
+  std::size_t streams_max = 1'048'576;  // x 290 B
+  std::size_t readers_max = 2048;       // of one topic at one peer
   // Of a total order: numbers that are known before their payload is here (x 48 B), and how many runs of them
   // are looked at for one question.
   std::size_t runs_max = 65'536;

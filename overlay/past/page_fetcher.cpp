@@ -54,7 +54,7 @@ void PageFetcher::add_due_holes(Time now, Time retry_at, SpanWriter& spans) {
       continue;
     }
     const StreamKey& key = position->key;
-    Seq upto = positions_.hole_end(*position);
+    Seq upto = output_.unbuffered_upto(*position, positions_.hole_end(*position));
     if (output_.has_overflowed()) upto = position->ahead.limit(position->done, upto);
     if (!spans.add({key.publisher, key.incarnation, position->done, upto})) return;
     ++count;
@@ -79,8 +79,10 @@ void PageFetcher::skip_lost(Time now, Effects& fx) {
     // No event from a hole that a quorum lacks was acknowledged, so the reader need not have it to be live.
     if (!reader_.is_bounded && lacking >= reader_.set.quorum() && waited >= patience)
       positions_.end_history(*position);
+    // The judge requests the events from every replica, which would multiply the load of a slow transfer.
+    const bool is_suspect = position->was_withheld || waited >= reader_.config.give_up_after;
     if (waited < reader_.config.again_after ||
-        !(is_final || reader_.has_searched(now, position->missing_since)))
+        !(is_final || (is_suspect && reader_.has_searched(now, position->missing_since))))
       continue;
     const Seq lost = reader_.lost_upto(now, position->tag, {next(done), positions_.hole_end(*position)});
     if (lost <= done) continue;
@@ -157,6 +159,7 @@ void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::Past
     const Duration backoff = std::clamp((now - position->missing_since) / 8, reader_.config.hole_wait,
                                         2 * reader_.config.unsure_after);
     position->request_at = has_more ? now : now + backoff;
+    position->was_withheld |= !has_more && position->needs_events();
     position->absent_at[*reader_.set.index_of(from.peer)] = (last.flags & wire::past_absent) != 0;
   }
   reader_.wake(now);

@@ -114,6 +114,7 @@ void ReadPositions::advance(Time now, ReadPosition& position, Seq upto) {
   position.wanted = std::max(position.wanted, upto);
   position.known = std::max(position.known, upto);
   position.absent_at.reset();
+  position.was_withheld = false;
   if (position.after_hole <= next(upto)) position.after_hole = Seq{};
   if (position.has_hole()) {
     position.missing_since = position.request_at = now;

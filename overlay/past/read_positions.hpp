@@ -29,6 +29,7 @@ struct ReadPosition {
   Time missing_since = never;
   Time request_at = never;
   std::bitset<wire::voters_max> absent_at;  // These replicas have answered past_absent for the hole.
+  bool was_withheld = false;                // A replica has answered without the first event of the hole.
   std::optional<wire::Cause> awaited;       // The next event waits for this cause.
   Time awaited_since{};
   ReadAhead ahead;

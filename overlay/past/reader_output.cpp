@@ -51,10 +51,16 @@ void ReaderOutput::buffer(const ReadPosition& position, Seq first, const EventRe
   if (!buffered_.try_emplace(key, Buffered{bytes, hops, event.time_us}).second) return;
   by_time_.emplace(event.time_us, key);
   buffered_bytes_ += bytes.size();
-  while (buffered_bytes_ > bytes_max()) {
+  while (buffered_bytes_ > std::min(reader_.config.reorder_bytes, share_.allowance())) {
     erase(buffered_.find(by_time_.rbegin()->second));
     has_overflowed_ = true;
   }
+}
+
+Seq ReaderOutput::unbuffered_upto(const ReadPosition& position, Seq upto) const {
+  const auto at = buffered_.upper_bound({position.tag, next(position.done)});
+  if (at == buffered_.end() || at->first.first != position.tag) return upto;
+  return std::min(upto, Seq{at->first.second.raw() - 1});
 }
 
 ReaderOutput::Buffer::iterator ReaderOutput::erase(Buffer::iterator batch) {

@@ -27,6 +27,8 @@ class ReaderOutput {
   void deliver_buffered(Time now, Effects& fx);
   // The buffer has been too small for an early batch at least once.
   [[nodiscard]] bool has_overflowed() const { return has_overflowed_; }
+  // Shortens a hole that ends at `upto`, so that it ends before the stream's next buffered batch.
+  [[nodiscard]] Seq unbuffered_upto(const ReadPosition& position, Seq upto) const;
   // Returns the number of delivered bytes.
   [[nodiscard]] std::size_t deliver_cached(Time now, TopicSlot slot, const StreamSet& streams,
                                            const EventCache& cache, Effects& fx);

@@ -19,7 +19,7 @@ class CausalHistory : public lab::Reading {
 
   CausalHistory() {
     causal = &outlets;
-    config.cached_bytes = 2 * page_events * event(first_publisher, 2).bytes.size();
+    config.reorder_bytes = 2 * page_events * event(first_publisher, 2).bytes.size();
   }
 
   Batch event(std::uint8_t by, std::uint64_t seq) {
@@ -100,6 +100,17 @@ TEST_F(CausalHistory, LiveEventsDoNotDisplaceTheHistory) {
   EXPECT_TRUE(reader->live());
 }
 
+TEST_F(CausalHistory, BufferedLiveEventsAreNotRequested) {
+  config.reorder_bytes = PastConfig{}.reorder_bytes;
+  list_streams();
+  for (std::uint64_t seq = stream_events - page_events + 1; seq <= stream_events; ++seq)
+    live(event(first_publisher, seq));
+
+  EXPECT_EQ(serve(), all_events - page_events);
+
+  EXPECT_TRUE(reader->live());
+}
+
 TEST_F(CausalHistory, AShortRequestThatFindsNothingDoesNotGiveUpTheRestOfTheStream) {
   list_streams();
 
@@ -135,6 +146,20 @@ TEST_F(SlowReplica, GetsMoreTimeAfterALateAnswer) {
   answer(1);
 
   EXPECT_EQ(pass(seconds{5}), 1U);
+}
+
+// The fixture's judge declares every hole lost that it is asked about.
+TEST_F(SlowReplica, DoesNotMakeAnOldReaderAskTheJudge) {
+  begin();
+  tell({span(9, 0, 1000)});
+  turn();
+  for (std::uint64_t first = 1; first < 1000; first += 10) {
+    pass(std::chrono::milliseconds{1500});
+    ASSERT_FALSE(reader->live());
+    answer(first);
+  }
+
+  EXPECT_TRUE(reader->live());
 }
 
 TEST_F(SlowReplica, ItsAnswerToARepeatedRequestCausesNoFurtherOne) {

@@ -71,7 +71,7 @@ TEST_F(ReadsCauses, WhatIsPublishedComesAfterWhatWasRead) {
 
 // What there is no room for is read again.
 TEST_F(ReadsCauses, HoldsNoMoreThanThereIsRoomFor) {
-  config.cached_bytes = 0;
+  config.reorder_bytes = 0;
   begin();
   tell({span(8, 0, 1), span(9, 0, 1)}, 1);
   turn();
