@@ -260,6 +260,10 @@ void Holder::inherit(StreamTag tag, const StreamKey& key, Seq floor, Journal& jo
   if (add_stream(tag, key)) on_expired(tag, floor, journal);
 }
 
+void Holder::on_announced(StreamTag tag, Seq event) {
+  if (KeptStream* kept = kept_.find(tag)) kept->announced = std::max(kept->announced, event);
+}
+
 // --- catching up
 
 bool Holder::add_stream(StreamTag tag, const StreamKey& key) {

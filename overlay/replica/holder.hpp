@@ -100,6 +100,8 @@ class Holder {
   void on_expired(StreamTag tag, Seq floor, Journal& journal);
   // Another replica keeps this stream from behind `floor` on, and so will this one.
   void inherit(StreamTag tag, const StreamKey& key, Seq floor, Journal& journal);
+  // The order channel has announced a number for this event.
+  void on_announced(StreamTag tag, Seq event);
   // Perhaps a publisher of streams that are kept here.
   void on_link_up(const LinkInfo& link);
   // At the end of a turn: HELD for all that rose.

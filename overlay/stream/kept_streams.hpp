@@ -41,6 +41,7 @@ struct KeptStream {
   std::vector<SeqRange> damaged{};  // `stored` includes these events too, but the store cannot read them.
   Seq destroyed_upto{};             // No other replica can supply the damaged events up to here.
   Seq listed{};                     // The list of ended streams names the stream up to here.
+  Seq announced{};                  // The order channel has announced the numbers of the events up to here.
   Seq recovered{};                  // An earlier process has stored the events up to here.
   ArrivalSpans copied{};            // The events that came from other replicas without passing the cache.
   ListPosition listed_at = 0;

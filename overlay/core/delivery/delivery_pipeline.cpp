@@ -200,7 +200,10 @@ void DeliveryPipeline::apply_announced(Time now, TopicState& topic, const Number
       wire::is_total(topic.contract().order) && !topic.replica())
     topic.look_for_announcements(now, run.number);
   apply_run(topic, run);
-  if (topic.contract().hold == Hold::checkpoint && topic.replica()) note_committed(now, topic, run);
+  if (!topic.replica()) return;
+  if (topic.contract().hold == Hold::checkpoint) note_committed(now, topic, run);
+  if (!topic.transfers_state())
+    topic.replication->holder->on_announced(run.stream, std::max(run.first, run.last()));
 }
 
 // The voters have started a new log, so sequence numbers restart. TotalOrder sends its own notice.

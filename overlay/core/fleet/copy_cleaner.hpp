@@ -6,6 +6,7 @@
 #include "overlay/core/replicas/catch_up_survey.hpp"
 #include "overlay/core/topics/topic_manager.hpp"
 
+#include <map>
 #include <set>
 
 namespace boato {
@@ -25,9 +26,16 @@ class CopyCleaner {
   void sweep(Time now);
 
  private:
+  // The last events of a copy in memory, by stream, that had no numbers when the copy became redundant.
+  struct Unnumbered {
+    Time since;
+    std::map<StreamTag, Seq> last_events;
+  };
+
   [[nodiscard]] bool is_redundant(Time now, const TopicState& topic, const TopicRecord& record) const;
   // False: the present replicas need nothing of the copy.
   [[nodiscard]] bool offer_copy(TopicState& topic);
+  [[nodiscard]] bool keep_for_numbers(Time now, const TopicState& topic);
   void delete_copy(Time now, TopicState& topic);
 
   PeerContext& peer_;
@@ -37,6 +45,7 @@ class CopyCleaner {
   RosterDriver& rosters_;
   CatchUpSurvey& survey_;
   std::set<TopicTag> copies_;  // the replicas that their configurations do not name
+  std::map<TopicTag, Unnumbered> unnumbered_;
   std::uint64_t seen_edits_ = 0;
 };
 
