@@ -103,10 +103,11 @@ TEST_F(CausalHistory, LiveEventsDoNotDisplaceTheHistory) {
 TEST_F(CausalHistory, BufferedLiveEventsAreNotRequested) {
   config.reorder_bytes = PastConfig{}.reorder_bytes;
   list_streams();
-  for (std::uint64_t seq = stream_events - page_events + 1; seq <= stream_events; ++seq)
+  constexpr std::uint64_t live_events = page_events / 2;
+  for (std::uint64_t seq = stream_events - live_events + 1; seq <= stream_events; ++seq)
     live(event(first_publisher, seq));
 
-  EXPECT_EQ(serve(), all_events - page_events);
+  EXPECT_EQ(serve(), all_events - live_events);
 
   EXPECT_TRUE(reader->live());
 }
