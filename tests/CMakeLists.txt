@@ -183,6 +183,7 @@ if(BOATO_BUILD_TESTS)
     sim/scenario_test.cpp
     sim/join_storm_test.cpp
     sim/life_storm_test.cpp
+    sim/memory_history_test.cpp
     sim/missed_log_test.cpp
     sim/moved_streams_test.cpp
     sim/name_storm_test.cpp

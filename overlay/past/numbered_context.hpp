@@ -35,6 +35,7 @@ struct NumberedContext {
   std::function<bool(Time now, std::uint64_t number)> is_unannounced{};
   std::function<IndexedLog()> indexed_log = [] { return IndexedLog{}; };
   Signing signing = Signing::publisher;
+  bool replicas_start_late = false;  // A new or restarted replica lacks the events from before its start.
 };
 
 }  // namespace boato

@@ -100,14 +100,24 @@ void PageFetcher::on_part(Time now, LinkId from, const wire::PastGive& part, boo
   request_->is_answer_empty = request_->is_answer_empty && is_empty;
 }
 
-void PageFetcher::on_omitted(Time now, const StreamSpan& span, bool is_filtered, Effects& fx) {
+void PageFetcher::expire(Time now, ReadPosition& position, const std::optional<SeqRange>& events,
+                         Effects& fx) {
+  if (events && events->holds(next(position.done)))
+    output_.report_gap(now, position, events->last, GapReason::expired, fx);
+}
+
+void PageFetcher::on_omitted(Time now, const PeerId& replica, const StreamSpan& span, bool is_filtered,
+                             Effects& fx) {
   const StreamKey key{span.publisher, span.incarnation};
   ReadPosition* position = positions_.find(key);
   if (!position && is_filtered && !reader_.is_bounded) position = positions_.add(now, key);
   if (!position || positions_.clamp(*position, span.upto) <= position->done) return;
-  if (span.from <= position->done)
-    return output_.report_gap(now, *position, span.upto,
-                              is_filtered ? GapReason::not_for_you : GapReason::expired, fx);
+  if (span.from <= position->done) {
+    if (is_filtered) return output_.report_gap(now, *position, span.upto, GapReason::not_for_you, fx);
+    const auto expired = claims_.on_expired(replica, position->tag, {next(span.from), span.upto});
+    if (!expired) asks_all_until_ = now + reader_.config.unsure_after;
+    return expire(now, *position, expired, fx);
+  }
   position->note_later_event(next(span.from));
   if (is_filtered) positions_.request(now, *position, span.upto);
 }
@@ -122,7 +132,7 @@ void PageFetcher::on_batch(Time now, LinkId from, const wire::BatchView& batch, 
   if (!position) return fx.drop(DropReason::streams_full, reader_.tag, key.publisher, batch.count);
   if (positions_.clamp(*position, batch.last()) <= position->done) return;
   fx.count(Counter::events_pulled, batch.count);
-  if (output_.try_deliver(now, *position, batch, bytes, 0, fx)) return;
+  if (output_.try_deliver(now, *position, batch, bytes, 0, fx)) return claims_.forget(position->tag);
   if (batch.first > next(position->done)) position->note_later_event(batch.first);
   output_.buffer(*position, batch.first, bytes, 0);
   positions_.request(now, *position, batch.last());
@@ -134,7 +144,7 @@ bool PageFetcher::may_be_repeat(const wire::PastGive& last) {
   return match_.take_mismatch() || (request_->is_answer_empty && output_.has_overflowed());
 }
 
-void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::PastGive& last) {
+void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::PastGive& last, Effects& fx) {
   const bool is_awaited = request_ && request_->link == from.id;
   if (is_awaited && may_be_repeat(last) && timer_.take_repeat(from.id)) return;
   timer_.on_answer(now, from.id);
@@ -161,6 +171,8 @@ void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::Past
     position->request_at = has_more ? now : now + backoff;
     position->was_withheld |= !has_more && position->needs_events();
     position->absent_at[*reader_.set.index_of(from.peer)] = (last.flags & wire::past_absent) != 0;
+    if (!has_more && position->needs_events())
+      expire(now, *position, claims_.on_lacking(from.peer, position->tag, next(position->done)), fx);
   }
   reader_.wake(now);
 }

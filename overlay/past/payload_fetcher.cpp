@@ -40,7 +40,7 @@ std::optional<LinkId> PayloadFetcher::choose_replica() {
   const auto replicas = context_.set.voters();
   for (std::size_t i = 0; i < replicas.size(); ++i)
     if (const LinkInfo* link = context_.links.find(replicas[(turn_ + i) % replicas.size()]);
-        link && (asks_next_only_ || has_timed_out_ ||
+        link && (asks_next_only_ || has_timed_out_ || claimed_in_row_ > 0 ||
                  !has_nearer_replica(*link, context_.set, context_.links, PeerId{})))
       return link->id;
   return reachable_replicas() > 0 ? std::optional{LinkId{}} : std::nullopt;
@@ -127,10 +127,16 @@ Time PayloadFetcher::request(Time now, const StreamSet& streams, std::size_t buf
 void PayloadFetcher::end_request(Time now, const LinkInfo& from, bool has_helped, bool denies) {
   asked_.reset();
   denied_by_[*context_.set.index_of(from.peer)] = denies;
-  asks_next_only_ = !has_helped;
+  // Each other replica gets the whole request at once, until one has the events or all agree.
+  const bool has_claim = std::exchange(answer_has_claim_, false);
+  claimed_in_row_ = has_helped || !has_claim ? 0 : claimed_in_row_ + 1;
+  const bool tries_next = claimed_in_row_ > 0 && claimed_in_row_ <= context_.set.size();
+  asks_next_only_ = !has_helped && !tries_next;
   const bool is_own = from.id == LinkId{};
   if (is_own) own_store_lacks_ = !has_helped;
-  pause_until_ = has_helped || (is_own && reachable_replicas() > 1) ? now : now + context_.config.hole_wait;
+  pause_until_ = has_helped || tries_next || (is_own && reachable_replicas() > 1)
+                     ? now
+                     : now + context_.config.hole_wait;
 }
 
 // True: the replica has not said so before.
@@ -153,6 +159,10 @@ void PayloadFetcher::expire_forgotten() {
   }
 }
 
+void PayloadFetcher::expire(StreamTag stream, const std::optional<SeqRange>& events) {
+  if (events) answer_has_news_ |= buffer_.add_expired(stream, *events);
+}
+
 bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastTell& tell) {
   std::vector<StreamSpan> spans;
   if (!read_spans(tell.spans, spans)) return false;
@@ -164,8 +174,8 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastTell& te
     }
     const StreamTag stream = tag_of_stream(span.publisher, span.incarnation);
     buffer_.set_key(stream, {span.publisher, span.incarnation});
-    if (buffer_.entries() < context_.config.runs_max)
-      answer_has_news_ |= buffer_.add_expired(stream, {Seq{1}, span.from});
+    if (buffer_.entries() < context_.config.runs_max && span.from > Seq{})
+      expire(stream, claims_.on_expired(from.peer, stream, {Seq{1}, span.from}));
   }
   if (has_new_denial) expire_forgotten();
   if (!tell.more) timer_.on_answer(now, from.id);
@@ -183,8 +193,13 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   if (!read_spans(give.spans, spans) || (is_filtered && context_.where.empty())) return false;
   for (const StreamSpan& span : spans) {
     const StreamTag stream = tag_of_stream(span.publisher, span.incarnation);
-    answer_has_news_ |= is_filtered ? buffer_.add(stream, next(span.from), {span.upto, {}, true})
-                                    : buffer_.add_expired(stream, {next(span.from), span.upto});
+    if (is_filtered) {
+      answer_has_news_ |= buffer_.add(stream, next(span.from), {span.upto, {}, true});
+      continue;
+    }
+    const auto expired = claims_.on_expired(from.peer, stream, {next(span.from), span.upto});
+    answer_has_claim_ |= !expired;
+    expire(stream, expired);
   }
   if (body.size() > 0) {
     const auto batch =
@@ -192,8 +207,9 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
     if (!batch) return false;
     fx.count(Counter::events_pulled, batch->count);
     if (awaits(from.id)) match_.on_batch(*batch);
-    answer_has_news_ |=
-        buffer_.add(tag_of_stream(batch->publisher, batch->incarnation), batch->first, {batch->last(), body});
+    const StreamTag stream = tag_of_stream(batch->publisher, batch->incarnation);
+    claims_.forget(stream);
+    answer_has_news_ |= buffer_.add(stream, batch->first, {batch->last(), body});
   }
   answer_is_empty_ = answer_is_empty_ && body.size() == 0 && spans.empty();
   const bool is_last = (give.flags & wire::past_last) != 0;
@@ -202,9 +218,11 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   if (!awaits(from.id)) return true;
   window_.on_part(now, give);
   extend_timeout(now);
-  if (is_last)
-    end_request(now, from, std::exchange(answer_has_news_, false),
-                answer_is_empty_ && (give.flags & wire::past_more) == 0);
+  if (!is_last) return true;
+  const bool denies = answer_is_empty_ && (give.flags & wire::past_more) == 0;
+  if (denies && !queue_.empty())
+    expire(queue_.front().stream, claims_.on_lacking(from.peer, queue_.front().stream, queue_.front().first));
+  end_request(now, from, std::exchange(answer_has_news_, false), denies);
   return true;
 }
 

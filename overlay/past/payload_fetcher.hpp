@@ -7,6 +7,7 @@
 #include "overlay/past/answer_match.hpp"
 #include "overlay/past/answer_timer.hpp"
 #include "overlay/past/config.hpp"
+#include "overlay/past/expiry_claims.hpp"
 #include "overlay/past/numbered_context.hpp"
 #include "overlay/past/payload_buffer.hpp"
 #include "overlay/past/read_window.hpp"
@@ -58,6 +59,7 @@ class PayloadFetcher {
   [[nodiscard]] std::string unnamed_streams(const StreamSet& streams);
   [[nodiscard]] bool note_unknown(StreamTag stream, const PeerId& replica, std::uint64_t configuration);
   void expire_forgotten();
+  void expire(StreamTag stream, const std::optional<SeqRange>& events);
   void extend_timeout(Time now) { timeout_ = now + timer_.timeout(*asked_); }
   void end_request(Time now, const LinkInfo& from, bool has_helped, bool denies);
 
@@ -68,16 +70,19 @@ class PayloadFetcher {
   ReadWindow window_{context_.config.budget};
   AnswerTimer timer_{2 * context_.config.again_after};
   AnswerMatch match_;
+  ExpiryClaims claims_{context_.set, context_.links, context_.self.id, context_.replicas_start_late};
   std::optional<LinkId> asked_;
   Time timeout_{}, pause_until_{};
   bool answer_has_news_ = false, answer_is_empty_ = true;
-  bool has_timed_out_ = false;  // The distant replicas then take their turns too.
+  bool answer_has_claim_ = false;  // It calls events expired that another replica may have.
+  bool has_timed_out_ = false;     // The distant replicas then take their turns too.
   bool own_store_lacks_ = false;
   bool asks_next_only_ = false;  // A replica has lacked the next event.
   std::bitset<wire::voters_max> denied_by_;
   std::map<StreamTag, std::bitset<wire::voters_max>> unknown_at_;
   std::uint64_t unknown_in_ = 0;  // the configuration of those replicas
   std::size_t turn_ = 0;
+  std::size_t claimed_in_row_ = 0;  // Answers that had nothing but such a claim.
 };
 
 }  // namespace boato

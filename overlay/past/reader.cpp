@@ -137,7 +137,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
     if (is_value)
       parts_->values.on_destroyed(span, fx);
     else
-      parts_->pages.on_omitted(now, span, is_filtered, fx);
+      parts_->pages.on_omitted(now, from.peer, span, is_filtered, fx);
   }
   if (body.size() > 0) {
     const auto batch = parse_given_batch(state_.self, state_.topic, state_.signing, from, give, body, fx);
@@ -151,7 +151,7 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
     if (is_value)
       parts_->values.on_answer_end(now, from.id, (give.flags & wire::past_more) != 0);
     else
-      parts_->pages.on_answer_end(now, from, give);
+      parts_->pages.on_answer_end(now, from, give, fx);
   }
   finish_step(now, fx);
   return true;

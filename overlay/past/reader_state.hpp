@@ -28,6 +28,7 @@ struct ReaderContext {
   Outlets* causal = nullptr;                // It is set in a causal topic, and learns what was delivered.
   LostUpto lost_upto{};
   Signing signing = Signing::publisher;
+  bool replicas_start_late = false;  // A new or restarted replica lacks the events from before its start.
 };
 
 struct ReaderState : ReaderContext {

@@ -23,7 +23,7 @@ void StartAnswers::add(const PeerId& replica, std::span<const StreamSpan> spans,
   }
 }
 
-StartAnswers::Merged StartAnswers::merge(PastKind kind, const StreamKey& own) const {
+StartAnswers::Merged StartAnswers::merge(PastKind kind, const StreamKey& own, bool takes_earliest) const {
   const Answer& furthest = *std::ranges::max_element(answers_, {}, [](const Answer& answer) {
     return std::pair{answer.is_complete, answer.events()};
   });
@@ -37,6 +37,8 @@ StartAnswers::Merged StartAnswers::merge(PastKind kind, const StreamKey& own) co
       if (is_new && kind == PastKind::last) span.from = Seq{};  // the values do not cover this stream
       if (kind == PastKind::now && key == own)
         span.from = std::min(span.from, named.from);  // the application may have published meanwhile
+      else if (takes_earliest && named.from < named.upto)
+        span.from = std::min(span.from, named.from);
       else if (is_per_stream && span.from == span.upto)
         span.from = std::max(span.from, named.from);
       span.upto = std::max(span.upto, named.upto);

@@ -26,7 +26,8 @@ class StartAnswers {
   void clear() { answers_.clear(); }
   [[nodiscard]] bool empty() const { return answers_.empty(); }
   // At least one answer must be complete. `own` is the stream that the reader's peer publishes.
-  [[nodiscard]] Merged merge(PastKind kind, const StreamKey& own) const;
+  // With `takes_earliest`, a stream starts at the earliest event that any replica offers.
+  [[nodiscard]] Merged merge(PastKind kind, const StreamKey& own, bool takes_earliest = false) const;
 
  private:
   struct Answer {

@@ -72,7 +72,8 @@ void StartResolver::request(Time now, Effects& fx) {
 
 void StartResolver::on_answer(Time now, std::size_t replica, std::span<const StreamSpan> spans, bool has_more,
                               Effects& fx) {
-  if (has_merged_ || reader_.is_resumed || reader_.start.kind == PastKind::beginning)
+  if (has_merged_ || reader_.is_resumed ||
+      (reader_.start.kind == PastKind::beginning && !reader_.replicas_start_late))
     apply(now, spans, fx);
   else
     unmerged_.add(reader_.set.voters()[replica], spans, !has_more);
@@ -132,7 +133,14 @@ void StartResolver::merge(Time now, Effects& fx) {
   if (unmerged_.empty() || answers() == 0 || answers() < std::min(replicas_.quorum(), replicas_.reachable()))
     return;
   const PastStart& start = reader_.start;
-  const auto [furthest, spans] = unmerged_.merge(start.kind, {reader_.self.id, reader_.self.incarnation});
+  // Any one of such replicas may be the only one with the oldest events. One without a link may be
+  // connecting.
+  const Duration patience =
+      answers() < replicas_.reachable() ? reader_.config.unsure_after : reader_.config.again_after;
+  if (reader_.replicas_start_late && answers() < reader_.set.size() && now - reader_.began_at < patience)
+    return reader_.wake(now + ReaderState::poll_interval);
+  const auto [furthest, spans] =
+      unmerged_.merge(start.kind, {reader_.self.id, reader_.self.incarnation}, reader_.replicas_start_late);
   const auto ends_before_start = [&](const StreamSpan& span) { return next(span.upto) < Seq{start.value}; };
   if (answers() < replicas_.quorum() &&
       (start.kind != PastKind::number || std::ranges::any_of(spans, ends_before_start)))

@@ -261,7 +261,8 @@ void HistoryReaders::add_numbered(Time now, TopicState& topic, ReaderId id, std:
   NumberedReader& reader = topic.readers.add_numbered(
       {peer_.config.past, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id,
        topic.contract().order, std::move(where), is_compacted(topic.contract()),
-       judge_of(topic, start.minority), is_unannounced, indexed_log, topic.contract().signing},
+       judge_of(topic, start.minority), is_unannounced, indexed_log, topic.contract().signing,
+       !topic.transfers_state()},
       id, from);
   if (generation > 0)
     reader.continue_generation(generation, generation != topic.channel().multicast.mark_generation());
@@ -291,7 +292,9 @@ void HistoryReaders::steer_channel(Time now, TopicState& topic, NumberedReader& 
                                        &reader.channel(),
                                        {},
                                        nullptr,
-                                       judge_of(channel, start->minority)},
+                                       judge_of(channel, start->minority),
+                                       Signing::publisher,
+                                       !topic.transfers_state()},
                                       reader.channel_reader(),
                                       *start,
                                       peer_.rng.fork("reader")});
