@@ -100,24 +100,25 @@ void PageFetcher::on_part(Time now, LinkId from, const wire::PastGive& part, boo
   request_->is_answer_empty = request_->is_answer_empty && is_empty;
 }
 
-void PageFetcher::expire(Time now, ReadPosition& position, const std::optional<SeqRange>& events,
-                         Effects& fx) {
-  if (events && events->holds(next(position.done)))
-    output_.report_gap(now, position, events->last, GapReason::expired, fx);
+void PageFetcher::expire(Time now, ReadPosition& position, Seq upto, Effects& fx) {
+  if (upto > position.done) output_.report_gap(now, position, upto, GapReason::expired, fx);
 }
 
-void PageFetcher::on_omitted(Time now, const PeerId& replica, const StreamSpan& span, bool is_filtered,
-                             Effects& fx) {
+void PageFetcher::on_late_start(Time now, const PeerId& replica, const StreamSpan& span, Effects& fx) {
+  ReadPosition* position = positions_.find(StreamKey{span.publisher, span.incarnation});
+  if (!position) return;
+  asks_all_until_ = now + reader_.config.unsure_after;
+  expire(now, *position, claims_.on_started_after(replica, position->tag, span.upto), fx);
+}
+
+void PageFetcher::on_omitted(Time now, const StreamSpan& span, bool is_filtered, Effects& fx) {
   const StreamKey key{span.publisher, span.incarnation};
   ReadPosition* position = positions_.find(key);
   if (!position && is_filtered && !reader_.is_bounded) position = positions_.add(now, key);
   if (!position || positions_.clamp(*position, span.upto) <= position->done) return;
-  if (span.from <= position->done) {
-    if (is_filtered) return output_.report_gap(now, *position, span.upto, GapReason::not_for_you, fx);
-    const auto expired = claims_.on_expired(replica, position->tag, {next(span.from), span.upto});
-    if (!expired) asks_all_until_ = now + reader_.config.unsure_after;
-    return expire(now, *position, expired, fx);
-  }
+  if (span.from <= position->done)
+    return output_.report_gap(now, *position, span.upto,
+                              is_filtered ? GapReason::not_for_you : GapReason::expired, fx);
   position->note_later_event(next(span.from));
   if (is_filtered) positions_.request(now, *position, span.upto);
 }
@@ -172,7 +173,7 @@ void PageFetcher::on_answer_end(Time now, const LinkInfo& from, const wire::Past
     position->was_withheld |= !has_more && position->needs_events();
     position->absent_at[*reader_.set.index_of(from.peer)] = (last.flags & wire::past_absent) != 0;
     if (!has_more && position->needs_events())
-      expire(now, *position, claims_.on_lacking(from.peer, position->tag, next(position->done)), fx);
+      expire(now, *position, claims_.on_lacking(from.peer, position->tag), fx);
   }
   reader_.wake(now);
 }

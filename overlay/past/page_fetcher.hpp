@@ -34,7 +34,9 @@ class PageFetcher {
   // Call it for each part of an answer, before the other handlers.
   void on_part(Time now, LinkId from, const wire::PastGive& part, bool is_empty);
   // The events have expired, or do not match the predicate.
-  void on_omitted(Time now, const PeerId& replica, const StreamSpan& span, bool is_filtered, Effects& fx);
+  void on_omitted(Time now, const StreamSpan& span, bool is_filtered, Effects& fx);
+  // The replica has started after these events.
+  void on_late_start(Time now, const PeerId& replica, const StreamSpan& span, Effects& fx);
   void on_batch(Time now, LinkId from, const wire::BatchView& batch, const EventRef& bytes, Effects& fx);
   void on_answer_end(Time now, const LinkInfo& from, const wire::PastGive& last, Effects& fx);
 
@@ -55,7 +57,7 @@ class PageFetcher {
   };
 
   void add_due_holes(Time now, Time retry_at, SpanWriter& spans);
-  void expire(Time now, ReadPosition& position, const std::optional<SeqRange>& events, Effects& fx);
+  void expire(Time now, ReadPosition& position, Seq upto, Effects& fx);
   [[nodiscard]] bool may_be_repeat(const wire::PastGive& last);
   [[nodiscard]] bool is_receiving() const {
     return request_ && is_answer_arriving(reader_.links, request_->link);
@@ -68,7 +70,7 @@ class PageFetcher {
   ReadWindow window_;
   AnswerTimer timer_;
   AnswerMatch match_;
-  ExpiryClaims claims_{reader_.set, reader_.links, reader_.self.id, reader_.replicas_start_late};
+  ExpiryClaims claims_{reader_.set, reader_.links, reader_.self.id};
   std::optional<Request> request_;
   std::optional<LinkId> scanned_;
   std::uint64_t scan_offset_ = 0;  // 0: no scan runs.

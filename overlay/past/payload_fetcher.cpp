@@ -35,14 +35,18 @@ std::size_t PayloadFetcher::reachable_replicas() const {
 std::optional<LinkId> PayloadFetcher::choose_replica() {
   ++turn_;
   const bool asks_own = context_.set.has(context_.self.id) && !own_store_lacks_;
-  own_store_lacks_ = asks_own;  // until it answers with something
+  // Until it answers with something. The other replicas take their turns one by one while they name late
+  // starts.
+  own_store_lacks_ = asks_own || (claimed_in_row_ > 0 && claimed_in_row_ < context_.set.size());
   if (asks_own) return LinkId{};
   const auto replicas = context_.set.voters();
   for (std::size_t i = 0; i < replicas.size(); ++i)
     if (const LinkInfo* link = context_.links.find(replicas[(turn_ + i) % replicas.size()]);
         link && (asks_next_only_ || has_timed_out_ || claimed_in_row_ > 0 ||
-                 !has_nearer_replica(*link, context_.set, context_.links, PeerId{})))
+                 !has_nearer_replica(*link, context_.set, context_.links, PeerId{}))) {
+      turn_ += claimed_in_row_ > 0 ? i : 0;
       return link->id;
+    }
   return reachable_replicas() > 0 ? std::optional{LinkId{}} : std::nullopt;
 }
 
@@ -159,8 +163,8 @@ void PayloadFetcher::expire_forgotten() {
   }
 }
 
-void PayloadFetcher::expire(StreamTag stream, const std::optional<SeqRange>& events) {
-  if (events) answer_has_news_ |= buffer_.add_expired(stream, *events);
+void PayloadFetcher::expire(StreamTag stream, Seq upto) {
+  answer_has_news_ |= buffer_.add_expired(stream, {Seq{1}, upto});
 }
 
 bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastTell& tell) {
@@ -174,8 +178,9 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastTell& te
     }
     const StreamTag stream = tag_of_stream(span.publisher, span.incarnation);
     buffer_.set_key(stream, {span.publisher, span.incarnation});
-    if (buffer_.entries() < context_.config.runs_max && span.from > Seq{})
-      expire(stream, claims_.on_expired(from.peer, stream, {Seq{1}, span.from}));
+    // A list does not tell the events that have expired from those that precede the replica.
+    if (buffer_.entries() < context_.config.runs_max && !context_.replicas_start_late)
+      expire(stream, span.from);
   }
   if (has_new_denial) expire_forgotten();
   if (!tell.more) timer_.on_answer(now, from.id);
@@ -193,13 +198,13 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   if (!read_spans(give.spans, spans) || (is_filtered && context_.where.empty())) return false;
   for (const StreamSpan& span : spans) {
     const StreamTag stream = tag_of_stream(span.publisher, span.incarnation);
-    if (is_filtered) {
-      answer_has_news_ |= buffer_.add(stream, next(span.from), {span.upto, {}, true});
+    if (context_.replicas_start_late && precedes_replica(give)) {
+      answer_has_claim_ = true;
+      expire(stream, claims_.on_started_after(from.peer, stream, span.upto));
       continue;
     }
-    const auto expired = claims_.on_expired(from.peer, stream, {next(span.from), span.upto});
-    answer_has_claim_ |= !expired;
-    expire(stream, expired);
+    answer_has_news_ |= is_filtered ? buffer_.add(stream, next(span.from), {span.upto, {}, true})
+                                    : buffer_.add_expired(stream, {next(span.from), span.upto});
   }
   if (body.size() > 0) {
     const auto batch =
@@ -221,7 +226,7 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   if (!is_last) return true;
   const bool denies = answer_is_empty_ && (give.flags & wire::past_more) == 0;
   if (denies && !queue_.empty())
-    expire(queue_.front().stream, claims_.on_lacking(from.peer, queue_.front().stream, queue_.front().first));
+    expire(queue_.front().stream, claims_.on_lacking(from.peer, queue_.front().stream));
   end_request(now, from, std::exchange(answer_has_news_, false), denies);
   return true;
 }

@@ -59,7 +59,7 @@ class PayloadFetcher {
   [[nodiscard]] std::string unnamed_streams(const StreamSet& streams);
   [[nodiscard]] bool note_unknown(StreamTag stream, const PeerId& replica, std::uint64_t configuration);
   void expire_forgotten();
-  void expire(StreamTag stream, const std::optional<SeqRange>& events);
+  void expire(StreamTag stream, Seq upto);
   void extend_timeout(Time now) { timeout_ = now + timer_.timeout(*asked_); }
   void end_request(Time now, const LinkInfo& from, bool has_helped, bool denies);
 
@@ -70,11 +70,11 @@ class PayloadFetcher {
   ReadWindow window_{context_.config.budget};
   AnswerTimer timer_{2 * context_.config.again_after};
   AnswerMatch match_;
-  ExpiryClaims claims_{context_.set, context_.links, context_.self.id, context_.replicas_start_late};
+  ExpiryClaims claims_{context_.set, context_.links, context_.self.id};
   std::optional<LinkId> asked_;
   Time timeout_{}, pause_until_{};
   bool answer_has_news_ = false, answer_is_empty_ = true;
-  bool answer_has_claim_ = false;  // It calls events expired that another replica may have.
+  bool answer_has_claim_ = false;  // It names events from before the replica's start.
   bool has_timed_out_ = false;     // The distant replicas then take their turns too.
   bool own_store_lacks_ = false;
   bool asks_next_only_ = false;  // A replica has lacked the next event.

@@ -136,8 +136,10 @@ bool PastReader::on(Time now, const LinkInfo& from, const wire::PastGive& give, 
   for (const StreamSpan& span : parts_->spans) {
     if (is_value)
       parts_->values.on_destroyed(span, fx);
+    else if (state_.replicas_start_late && precedes_replica(give))
+      parts_->pages.on_late_start(now, from.peer, span, fx);
     else
-      parts_->pages.on_omitted(now, from.peer, span, is_filtered, fx);
+      parts_->pages.on_omitted(now, span, is_filtered, fx);
   }
   if (body.size() > 0) {
     const auto batch = parse_given_batch(state_.self, state_.topic, state_.signing, from, give, body, fx);

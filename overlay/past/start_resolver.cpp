@@ -142,7 +142,7 @@ void StartResolver::merge(Time now, Effects& fx) {
   const auto [furthest, spans] =
       unmerged_.merge(start.kind, {reader_.self.id, reader_.self.incarnation}, reader_.replicas_start_late);
   const auto ends_before_start = [&](const StreamSpan& span) { return next(span.upto) < Seq{start.value}; };
-  if (answers() < replicas_.quorum() &&
+  if (answers() < replicas_.quorum() && start.kind != PastKind::beginning &&
       (start.kind != PastKind::number || std::ranges::any_of(spans, ends_before_start)))
     return;
   unmerged_.clear();

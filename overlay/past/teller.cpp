@@ -135,7 +135,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     read_in_turn();
     return true;
   }
-  std::vector<StreamSpan> spans, expired;
+  std::vector<StreamSpan> spans, expired, before_start;
   if (!read_spans(read.spans, spans)) return false;
   const auto is_final = [&](const StreamSpan& span) {
     return context_.expects && !context_.expects({span.publisher, span.incarnation});
@@ -145,6 +145,11 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     const KeptStream* stream =
         kept.find(wire::stream_tag(*context_.self.crypto, context_.topic, span.publisher, span.incarnation));
     if (!stream || span.from >= span.upto) continue;
+    if (context_.read_memory && span.from < stream->floor && stream->floor < stream->begins &&
+        !wire::is_catch_up_reader(read.reader)) {
+      before_start.push_back({span.publisher, span.incarnation, span.from, stream->floor});
+      span.from = stream->floor;
+    }
     if (span.from < stream->floor && !BOATO_MUTANT(409)) {  // 409: does not say what it has let go
       const Seq upto = std::min(span.upto, stream->floor);
       expired.push_back({span.publisher, span.incarnation, span.from, upto});
@@ -160,7 +165,8 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   if (wish.below_floor && !expired.empty())
     give(wish, wire::past_floor, 0, std::exchange(expired, {}), {}, fx);
   // What has expired is said at once: the reader goes on, and asks for the rest.
-  if (wish.ranges.empty() || !expired.empty())
+  if (!before_start.empty()) give(wish, wire::past_absent, 0, before_start, {}, fx);
+  if (wish.ranges.empty() || !expired.empty() || !before_start.empty())
     give(wish, wire::past_last | (wish.ranges.empty() ? absent : unsigned{wire::past_more}), 0, expired, {},
          fx);
   else

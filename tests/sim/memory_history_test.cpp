@@ -84,5 +84,28 @@ TEST_P(MemoryHistory, HasAGapForTheEventsThatNoReplicaHas) {
   EXPECT_EQ(heard.numbers, numbers_from(next));
 }
 
+TEST_P(MemoryHistory, IsUnbrokenAtEveryPeerAfterAllFoundersHaveLeft) {
+  replace_and_publish(founder);
+
+  for (const std::uint32_t peer : nodes) {
+    const Heard& heard = read(peer, Start::beginning());
+    ASSERT_THAT(heard.numbers, testing::Not(IsEmpty()));
+    EXPECT_EQ(heard.numbers, numbers_from(heard.numbers.front())) << "at peer " << peer;
+  }
+}
+
+TEST_P(MemoryHistory, ComesFromTheLastReplicaWithoutAQuorum) {
+  const std::uint32_t device = site.add_device(false);
+  subscribe(device, "t");
+  site.pass(seconds{10});
+  for (const std::uint32_t replica : nodes)
+    if (replica != founder) site.crash(replica);
+
+  const Heard& heard = subscribe(device, "t", {.from = Start::beginning()});
+  site.pass(seconds{20});
+
+  EXPECT_EQ(heard.numbers, numbers_from(1));
+}
+
 }  // namespace
 }  // namespace boato::sim
