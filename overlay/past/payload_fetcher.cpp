@@ -33,8 +33,8 @@ std::size_t PayloadFetcher::reachable_replicas() const {
 }
 
 std::optional<LinkId> PayloadFetcher::choose_replica() {
-  ++turn_;
   const bool asks_own = context_.set.has(context_.self.id) && !own_store_lacks_;
+  if (!asks_own || claimed_in_row_ == 0) ++turn_;
   // Until it answers with something. The other replicas take their turns one by one while they name late
   // starts.
   own_store_lacks_ = asks_own || (claimed_in_row_ > 0 && claimed_in_row_ < context_.set.size());

@@ -141,6 +141,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     return context_.expects && !context_.expects({span.publisher, span.incarnation});
   };
   const unsigned absent = std::ranges::all_of(spans, is_final) ? unsigned{wire::past_absent} : 0;
+  bool has_rest = false;
   for (StreamSpan span : spans) {
     const KeptStream* stream =
         kept.find(wire::stream_tag(*context_.self.crypto, context_.topic, span.publisher, span.incarnation));
@@ -148,7 +149,10 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     if (context_.read_memory && span.from < stream->floor && stream->floor < stream->begins &&
         !wire::is_catch_up_reader(read.reader)) {
       before_start.push_back({span.publisher, span.incarnation, span.from, stream->floor});
-      span.from = stream->floor;
+      // The reader may get the first events elsewhere, so it asks again for the rest of this stream.
+      has_rest = has_rest || (stream->floor < span.upto &&
+                              kept.any_stored(stream->tag, {next(stream->floor), span.upto}));
+      continue;
     }
     if (span.from < stream->floor && !BOATO_MUTANT(409)) {  // 409: does not say what it has let go
       const Seq upto = std::min(span.upto, stream->floor);
@@ -166,9 +170,9 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     give(wish, wire::past_floor, 0, std::exchange(expired, {}), {}, fx);
   // What has expired is said at once: the reader goes on, and asks for the rest.
   if (!before_start.empty()) give(wish, wire::past_absent, 0, before_start, {}, fx);
-  if (wish.ranges.empty() || !expired.empty() || !before_start.empty())
-    give(wish, wire::past_last | (wish.ranges.empty() ? absent : unsigned{wire::past_more}), 0, expired, {},
-         fx);
+  if (wish.ranges.empty() || !expired.empty())
+    give(wish, wire::past_last | (wish.ranges.empty() && !has_rest ? absent : unsigned{wire::past_more}), 0,
+         expired, {}, fx);
   else
     read_in_turn();
   return true;

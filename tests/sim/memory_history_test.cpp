@@ -37,6 +37,12 @@ class MemoryHistory : public TrueAnswers, public testing::WithParamInterface<std
     std::iota(numbers.begin(), numbers.end(), first);
     return numbers;
   }
+  std::uint32_t first_running_replica() {
+    const wire::ReplicaSet replicas = site.core(nodes.front()).directory().find("t")->replicas;
+    const auto found = std::ranges::find_if(
+        nodes, [&](std::uint32_t node) { return replicas.has(site.core(node).self().id); });
+    return found == nodes.end() ? nodes.front() : *found;
+  }
   const Heard& read(std::uint32_t peer, const Start& from) {
     const Heard& heard = subscribe(peer, "t", {.from = from});
     site.pass(seconds{4});
@@ -91,6 +97,29 @@ TEST_P(MemoryHistory, IsUnbrokenAtEveryPeerAfterAllFoundersHaveLeft) {
     const Heard& heard = read(peer, Start::beginning());
     ASSERT_THAT(heard.numbers, testing::Not(IsEmpty()));
     EXPECT_EQ(heard.numbers, numbers_from(heard.numbers.front())) << "at peer " << peer;
+  }
+}
+
+TEST_P(MemoryHistory, HasNoLostEventsIfTheReplicasKnowDifferentStreams) {
+  for (int round = 0; round < 3; ++round) {
+    const std::uint32_t publisher = site.add_device(false);
+    publish(open(publisher, "t"), "event", events_per_round);
+    published += events_per_round;
+    site.lifecycle().leave(publisher);
+    nodes.push_back(site.lifecycle().add_peer());
+    site.disks().add(nodes.back());
+    site.lifecycle().start(nodes.back());
+    replace_and_publish(round == 0 ? founder : first_running_replica());
+  }
+
+  for (const std::uint32_t peer : nodes) {
+    const Heard& heard = read(peer, Start::number(5));
+    ASSERT_THAT(heard.numbers, testing::Not(IsEmpty()));
+    EXPECT_EQ(heard.numbers.back(), published);
+    for (const Seen& seen : heard.items)
+      if (const auto* gap = std::get_if<Gap>(&seen.item)) {
+        EXPECT_EQ(gap->reason, Gap::Reason::expired) << "at peer " << peer;
+      }
   }
 }
 
