@@ -14,7 +14,6 @@ namespace {
 // A proposer repeats its nomination more often than this.
 constexpr Duration nomination_lifetime = std::chrono::minutes{1};
 constexpr Duration confirmation_lifetime = std::chrono::seconds{5};
-constexpr Duration numbers_wait_max = std::chrono::minutes{10};
 
 // A recovery takes nothing over, so a replica from before it may hold events that no other one has.
 bool was_replaced_by_quorum(const TopicRecord& record, const PeerId& replica) {
@@ -56,7 +55,7 @@ void CopyCleaner::sweep(Time now) {
     TopicState& topic = *topics_.edit(tag);
     topic.replication->has_surplus = false;
     const bool has_events = offer_copy(topic), has_numbers = topic.ordering && offer_copy(topic.channel());
-    if (!has_events && !has_numbers && !keep_for_numbers(now, topic)) delete_copy(now, topic);
+    if (!has_events && !has_numbers && !keep_for_numbers(topic)) delete_copy(now, topic);
   }
 }
 
@@ -84,22 +83,22 @@ bool CopyCleaner::offer_copy(TopicState& topic) {
   return is_needed;
 }
 
-// New replicas in memory count as caught up once they have the numbered events. They fetch the others from
-// this copy, and a number then shows that a quorum has the event. The wait is limited, because a stream with
-// a hole may never get its numbers.
-bool CopyCleaner::keep_for_numbers(Time now, const TopicState& topic) {
+// New replicas in memory count as caught up even if they lack events that have no number yet. They fetch
+// those from this copy, and a number then shows that a quorum has the event.
+bool CopyCleaner::keep_for_numbers(const TopicState& topic) {
   if (topic.transfers_state() || !topic.ordering) return false;
   const KeptStreams& copy = topic.replication->holder->kept();
-  const auto [entry, is_new] = unnumbered_.try_emplace(topic.tag, Unnumbered{now, {}});
-  auto& [since, last_events] = entry->second;
+  const auto [entry, is_new] = unnumbered_.try_emplace(topic.tag);
+  std::map<StreamTag, Seq>& last_events = entry->second;
   if (is_new)
     for (const KeptStream& kept : copy.all()) last_events[kept.tag] = kept.stored.frontier();
+  const OrderLog* log = topic.voter() ? &topic.voter()->log() : nullptr;
   std::erase_if(last_events, [&](const auto& last) {
     const KeptStream* kept = copy.find(last.first);
     return !kept || std::max(kept->floor, kept->announced) >= last.second ||
-           (topic.voter() && topic.voter()->log().decided(kept->key) >= last.second);
+           (log && (log->decided(kept->key) >= last.second || log->is_over(kept->key)));
   });
-  return !last_events.empty() && now - since < numbers_wait_max;
+  return !last_events.empty();
 }
 
 void CopyCleaner::delete_copy(Time now, TopicState& topic) {

@@ -26,16 +26,10 @@ class CopyCleaner {
   void sweep(Time now);
 
  private:
-  // The last events of a copy in memory, by stream, that had no numbers when the copy became redundant.
-  struct Unnumbered {
-    Time since;
-    std::map<StreamTag, Seq> last_events;
-  };
-
   [[nodiscard]] bool is_redundant(Time now, const TopicState& topic, const TopicRecord& record) const;
   // False: the present replicas need nothing of the copy.
   [[nodiscard]] bool offer_copy(TopicState& topic);
-  [[nodiscard]] bool keep_for_numbers(Time now, const TopicState& topic);
+  [[nodiscard]] bool keep_for_numbers(const TopicState& topic);
   void delete_copy(Time now, TopicState& topic);
 
   PeerContext& peer_;
@@ -45,7 +39,8 @@ class CopyCleaner {
   RosterDriver& rosters_;
   CatchUpSurvey& survey_;
   std::set<TopicTag> copies_;  // the replicas that their configurations do not name
-  std::map<TopicTag, Unnumbered> unnumbered_;
+  // The last events of each copy in memory that had no numbers when the copy became redundant.
+  std::map<TopicTag, std::map<StreamTag, Seq>> unnumbered_;
   std::uint64_t seen_edits_ = 0;
 };
 
