@@ -68,6 +68,11 @@ void Outlets::release(Time now, const Shelf& shelf, Effects& fx) {
   released.clear();
 }
 
+void Outlets::expire_undecided(StreamIndex stream, Seq upto, Time arrived_before, Effects& fx) {
+  for (const SeqRange& range : gate_->expire(stream, upto, arrived_before))
+    state_gap(stream, streams_[stream].key(), range, GapReason::expired, fx);
+}
+
 // Keeps in mind what was handed out since there were so many deliveries.
 void Outlets::follow(std::size_t before, const Effects& fx) {
   if (!heads_) return;

@@ -58,6 +58,8 @@ class Outlets {
   void refill(TopicSlot topic, const EventCache& cache, Effects& fx);
   // Uniform, total-causal: hands on what has been decided since the last call. No effect elsewhere.
   void release(Time now, const Shelf& shelf, Effects& fx);
+  // Reports a gap for the events that UniformGate::expire gives up.
+  void expire_undecided(StreamIndex stream, Seq upto, Time arrived_before, Effects& fx);
   void on_deadline(Time now, Effects& fx);
   [[nodiscard]] Time next_deadline() const;
 

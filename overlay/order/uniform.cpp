@@ -67,7 +67,7 @@ std::span<const SeqRange> UniformGate::on_batch(Time now, const Arrival& arrival
 
 void UniformGate::hold(Time now, StreamIndex stream, const Arrival& arrival, SeqRange range, Effects& fx) {
   Way& way = ways_[stream.raw()];
-  Held item{range, *arrival.bytes, now, arrival.hops};
+  Held item{range, *arrival.bytes, now, now, arrival.hops};
   if (!budget_->take(cost(item))) {
     fx.count(Counter::held_overflow, range.count());
     item.bytes = {};
@@ -80,6 +80,7 @@ void UniformGate::hold(Time now, StreamIndex stream, const Arrival& arrival, Seq
   if (item.bytes.empty() && at > 0 && way.held[at - 1].bytes.empty() &&
       next(way.held[at - 1].range.last) == range.first) {
     way.held[at - 1].range.last = range.last;
+    way.held[at - 1].last_at = now;
     return;
   }
   way.held.insert(at, std::move(item));
@@ -178,6 +179,24 @@ void UniformGate::from_shelf(StreamIndex stream, SeqRange range, const Shelf& sh
     range.first = next(out.range.last);
     released_.push_back(std::move(out));
   }
+}
+
+std::vector<SeqRange> UniformGate::expire(StreamIndex stream, Seq upto, Time arrived_before) {
+  std::vector<SeqRange> expired;
+  Way& way = meet(stream);
+  // Events are published in their order, so an old one shows that the lower ones are old too.
+  for (std::size_t i = 0; i < way.held.size(); ++i)
+    if (way.held[i].last_at < arrived_before) upto = std::max(upto, way.held[i].range.last);
+  while (!way.held.empty() && way.held.front().range.last <= upto) {
+    const SeqRange range = way.held.front().range;
+    if (!expired.empty() && next(expired.back().last) == range.first)
+      expired.back().last = range.last;
+    else
+      expired.push_back(range);
+    drop_front(way);
+  }
+  settle(stream);
+  return expired;
 }
 
 // --- time

@@ -73,6 +73,10 @@ class UniformGate {
   // payload.
   [[nodiscard]] std::vector<Released>& release(const Shelf& shelf);
 
+  // Gives up the first held events: those up to `upto`, and those that came before `arrived_before`. Returns
+  // their ranges. Call release() first, so that none of them is decided.
+  [[nodiscard]] std::vector<SeqRange> expire(StreamIndex stream, Seq upto, Time arrived_before);
+
   // When something has waited for so long that its run may be lost, or have passed before this peer came.
   [[nodiscard]] Time next_deadline() const { return ask_at_; }
   // The streams that wait so long now, few at a time; asked ever more seldom while nothing is decided.
@@ -90,6 +94,7 @@ class UniformGate {
     SeqRange range;
     EventRef bytes;  // empty: left to the shelf
     Time at{};
+    Time last_at{};  // The arrival of its last event.
     std::uint8_t hops = 0;
   };
   struct Way {  // what this knows of a stream

@@ -97,6 +97,7 @@ enum PastFlags : std::uint8_t {
   past_value = 4,
   past_passed = 8,  // the spans are kept, and the reader's predicate takes nothing of them
   // With past_last: the replica stores none of the requested events, and their publishers are gone.
+  // Without it: the spans lie before the start of this replica in memory, and another one may have them.
   past_absent = 16,
   past_floor = 32,    // Retention has removed all events up to the ends of the spans.
   past_damaged = 64,  // With past_last: the replica still tries to repair some of the requested events.

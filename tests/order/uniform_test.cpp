@@ -79,6 +79,33 @@ struct UniformLab {
   std::vector<std::string> out;
 };
 
+TEST(Uniform, GivesUpTheUndecidedEventsThatAVoterHasEvicted) {
+  UniformLab lab;
+  for (std::uint64_t seq = 1; seq <= 4; ++seq) lab.payload(lab.a, seq);
+  lab.decided(lab.a, 1);
+
+  lab.outlets.expire_undecided(lab.index(lab.a), Seq{3}, Time{}, lab.fx);
+  EXPECT_THAT(lab.take(), ElementsAre("a1", "gap 2-3"));
+
+  lab.decided(lab.a, 4);
+  EXPECT_THAT(lab.take(), ElementsAre("a4"));
+}
+
+TEST(Uniform, GivesUpOnlyTheUndecidedEventsThatItHasHeldTooLong) {
+  for (const std::size_t budget : {std::size_t{1} << 20, std::size_t{0}}) {
+    UniformLab lab{Order::fifo, budget};
+    lab.payload(lab.a, 1);
+    lab.now += std::chrono::minutes{1};
+    lab.payload(lab.a, 2);
+
+    lab.outlets.expire_undecided(lab.index(lab.a), Seq{}, lab.now, lab.fx);
+    lab.decided(lab.a, 2);
+
+    // Without room, the gate keeps both events as one range.
+    EXPECT_THAT(lab.take(), ElementsAre(budget > 0 ? "gap 1-1" : "a1", "a2"));
+  }
+}
+
 TEST(Uniform, HandsOutNothingThatIsNotDecided) {
   UniformLab lab;
 

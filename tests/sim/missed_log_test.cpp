@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Announcements of a total order in memory expire while a subscriber is cut off, so that no later number
+// Announcements of an ordered or uniform topic expire while a subscriber is cut off, so that no later number
 // reveals the loss.
 #include "tests/sim/true_answers.hpp"
 
@@ -75,6 +75,36 @@ TEST_F(MissedNewestNumbers, AreAGapAlthoughNoReplicaWasLinkedWhenTheyWereGivenUp
     if (const auto* gap = std::get_if<Gap>(&seen.item); gap != nullptr && gap->cause.empty())
       numbers.emplace_back(gap->first, gap->last);
   EXPECT_THAT(numbers, ElementsAre(testing::Pair(2, 4)));
+}
+
+// The parameter is the topic's durability.
+class MissedCommit : public TrueAnswers, public testing::WithParamInterface<Durability> {};
+INSTANTIATE_TEST_SUITE_P(Stores, MissedCommit, testing::Values(Durability::memory, Durability::disk));
+
+TEST_P(MissedCommit, OfAnExpiredEventGivesTheEventOrAGap) {
+  const std::uint32_t subscriber = site.add_device(false);
+  const std::uint32_t publisher = site.add_device(false);
+  const auto topic =
+      open(publisher, "t",
+           Contract{.reliability = Reliability::uniform, .durability = GetParam(), .retain_for = minutes{2}});
+  const Heard& heard = subscribe(subscriber, "t");
+  const Heard& witness = subscribe(0, "t");
+  site.pass(seconds{10});
+  publish(topic, "first");
+  site.pass(seconds{1});
+
+  pause_servers(true);
+  ASSERT_TRUE(TopicAccess::publish(*topic, bytes("held"), {}));
+  site.pass(milliseconds{500});
+  site.cut_off({subscriber});
+  pause_servers(false);
+  site.pass(seconds{10});
+  ASSERT_THAT(witness.events, ElementsAre("first", "held"));
+  site.lifecycle().leave(publisher);
+  site.pass(minutes{20});
+  reconnect();
+
+  EXPECT_EQ(heard.events.size() + static_cast<std::size_t>(std::ranges::count(heard.gaps, "")), 2U);
 }
 
 }  // namespace

@@ -78,6 +78,20 @@ bool may_predate_subscription(TopicState& topic, const Puller::Lost& lost) {
          (!lost.expired && !topic.progress.has_received_below(lost.stream, stream.tag(), lost.range.first));
 }
 
+// The voters forget the commits of an ended stream once it has expired, so its held events would wait for
+// ever. A present publisher's next event decides the earlier ones.
+void expire_undecided(Time now, PeerContext& peer, TopicState& topic, Bytes answer) {
+  const Duration retention = topic.contract().age_limit();
+  const bool may_be_old = retention > Duration{0} && now.time_since_epoch() > retention;
+  HaveReader reader{answer};
+  for (HaveEntry entry; reader.next(entry);) {
+    const auto stream = topic.streams.find(entry.tag);
+    if (!stream || publisher_is_present(topic.members(), peer.links, topic.streams[*stream].key())) continue;
+    topic.delivery.expire_undecided(*stream, entry.runs.empty() ? Seq{} : entry.runs[0].last,
+                                    may_be_old ? now - retention : Time{}, peer.fx);
+  }
+}
+
 // Raises a replica's floor if the run commits a stored checkpoint.
 void note_committed(Time now, TopicState& topic, const NumberedRun& run) {
   for (const auto& event :
@@ -298,6 +312,8 @@ void DeliveryPipeline::on(Time now, const LinkInfo& from, const wire::Decided& m
 
   HaveReader reader{message.streams};
   for (HaveEntry entry; reader.next(entry);) gate->decide(entry.tag, entry.upto);
+  release(now, *topic);
+  expire_undecided(now, peer_, *topic, message.streams);
   release(now, *topic);
 }
 

@@ -97,15 +97,15 @@ void VoterQueries::answer_commit_state(const LinkInfo& from, const TopicState& t
   HaveReader reader{request.streams};
   for (HaveEntry entry; reader.next(entry);) {
     const Seq upto = committed_upto(topic, entry.tag);
-    // The log forgets a stream that has expired, and an outbox must not wait for it. A run names the floor,
+    // The log forgets a stream that has expired, and nobody must wait for it. A run names the floor,
     // because an expired event need not have been committed.
     std::vector<SeqRange> expired;
     if (const KeptStream* kept =
             topic.replica() ? topic.replication->holder->kept().find(entry.tag) : nullptr;
-        kept && topic.on_disk() && kept->floor > upto && kept->key.publisher == from.peer &&
-        kept->key.incarnation != from.incarnation)
+        kept && kept->floor > upto && (topic.on_disk() || kept->floor >= kept->begins) &&
+        kept->key != StreamKey{from.peer, from.incarnation})
       expired.push_back({next(upto), kept->floor});
-    if ((upto > Seq{} || !expired.empty()) && !writer.add(entry.tag, upto, expired)) break;
+    if (!writer.add(entry.tag, upto, expired)) break;
   }
   if (!writer.empty())
     peer_.fx.send(from.id, Flow::control, wire::Decided{topic.tag, false, writer.written()});
