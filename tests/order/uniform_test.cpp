@@ -95,14 +95,16 @@ TEST(Uniform, GivesUpOnlyTheUndecidedEventsThatItHasHeldTooLong) {
   for (const std::size_t budget : {std::size_t{1} << 20, std::size_t{0}}) {
     UniformLab lab{Order::fifo, budget};
     lab.payload(lab.a, 1);
-    lab.now += std::chrono::minutes{1};
     lab.payload(lab.a, 2);
+    lab.now += std::chrono::seconds{1};
+    lab.payload(lab.a, 3);
 
     lab.outlets.expire_undecided(lab.index(lab.a), Seq{}, lab.now, lab.fx);
-    lab.decided(lab.a, 2);
+    lab.decided(lab.a, 3);
 
-    // Without room, the gate keeps both events as one range.
-    EXPECT_THAT(lab.take(), ElementsAre(budget > 0 ? "gap 1-1" : "a1", "a2"));
+    // Without room, the gate keeps all three events as one range.
+    using Items = std::vector<std::string>;
+    EXPECT_EQ(lab.take(), budget > 0 ? (Items{"gap 1-2", "a3"}) : (Items{"a1", "a2", "a3"}));
   }
 }
 

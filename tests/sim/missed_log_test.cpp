@@ -77,16 +77,12 @@ TEST_F(MissedNewestNumbers, AreAGapAlthoughNoReplicaWasLinkedWhenTheyWereGivenUp
   EXPECT_THAT(numbers, ElementsAre(testing::Pair(2, 4)));
 }
 
-// The parameter is the topic's durability.
-class MissedCommit : public TrueAnswers, public testing::WithParamInterface<Durability> {};
-INSTANTIATE_TEST_SUITE_P(Stores, MissedCommit, testing::Values(Durability::memory, Durability::disk));
+using MissedCommit = TrueAnswers;
 
-TEST_P(MissedCommit, OfAnExpiredEventGivesTheEventOrAGap) {
+TEST_F(MissedCommit, IsAGapIfTheReplicasHaveForgottenTheStream) {
   const std::uint32_t subscriber = site.add_device(false);
   const std::uint32_t publisher = site.add_device(false);
-  const auto topic =
-      open(publisher, "t",
-           Contract{.reliability = Reliability::uniform, .durability = GetParam(), .retain_for = minutes{2}});
+  const auto topic = open(publisher, "t", Contract{.reliability = Reliability::uniform});
   const Heard& heard = subscribe(subscriber, "t");
   const Heard& witness = subscribe(0, "t");
   site.pass(seconds{10});
@@ -102,9 +98,17 @@ TEST_P(MissedCommit, OfAnExpiredEventGivesTheEventOrAGap) {
   ASSERT_THAT(witness.events, ElementsAre("first", "held"));
   site.lifecycle().leave(publisher);
   site.pass(minutes{20});
+  for (std::uint32_t node = 0; node < 3; ++node) site.crash(node);
+  for (std::uint32_t node = 0; node < 3; ++node) site.lifecycle().start(node);
+  site.pass(minutes{1});
   reconnect();
 
-  EXPECT_EQ(heard.events.size() + static_cast<std::size_t>(std::ranges::count(heard.gaps, "")), 2U);
+  EXPECT_THAT(heard.events, ElementsAre("first"));
+  const auto names_held_event = [](const Seen& seen) {
+    const auto* gap = std::get_if<Gap>(&seen.item);
+    return gap != nullptr && gap->reason == Gap::Reason::expired && gap->first == 2 && gap->last == 2;
+  };
+  EXPECT_EQ(std::ranges::count_if(heard.items, names_held_event), 1);
 }
 
 }  // namespace

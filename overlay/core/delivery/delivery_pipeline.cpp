@@ -79,16 +79,23 @@ bool may_predate_subscription(TopicState& topic, const Puller::Lost& lost) {
 }
 
 // The voters forget the commits of an ended stream once it has expired, so its held events would wait for
-// ever. A present publisher's next event decides the earlier ones.
+// ever. A voter names its floor, or names nothing if it has forgotten that too. Only then does the age
+// decide.
 void expire_undecided(Time now, PeerContext& peer, TopicState& topic, Bytes answer) {
   const Duration retention = topic.contract().age_limit();
-  const bool may_be_old = retention > Duration{0} && now.time_since_epoch() > retention;
+  const bool has_age_limit = retention > Duration{0} && topic.contract().hold != Hold::checkpoint;
+  const Time old_before = has_age_limit && now.time_since_epoch() > retention ? now - retention : Time{};
   HaveReader reader{answer};
   for (HaveEntry entry; reader.next(entry);) {
     const auto stream = topic.streams.find(entry.tag);
-    if (!stream || publisher_is_present(topic.members(), peer.links, topic.streams[*stream].key())) continue;
-    topic.delivery.expire_undecided(*stream, entry.runs.empty() ? Seq{} : entry.runs[0].last,
-                                    may_be_old ? now - retention : Time{}, peer.fx);
+    if (!stream) continue;
+    const StreamKey key = topic.streams[*stream].key();
+    if (publisher_is_present(topic.members(), peer.links, key))
+      continue;  // Its next event decides the others.
+    if (!entry.runs.empty())
+      topic.delivery.expire_undecided(*stream, entry.runs[0].last, Time{}, peer.fx);
+    else if (entry.upto == Seq{} && !publisher_may_send(topic.members(), peer.links, key))
+      topic.delivery.expire_undecided(*stream, Seq{}, old_before, peer.fx);
   }
 }
 

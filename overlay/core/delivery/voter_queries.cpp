@@ -100,11 +100,12 @@ void VoterQueries::answer_commit_state(const LinkInfo& from, const TopicState& t
     // The log forgets a stream that has expired, and nobody must wait for it. A run names the floor,
     // because an expired event need not have been committed.
     std::vector<SeqRange> expired;
-    if (const KeptStream* kept =
-            topic.replica() ? topic.replication->holder->kept().find(entry.tag) : nullptr;
-        kept && kept->floor > upto && (topic.on_disk() || kept->floor >= kept->begins) &&
+    const KeptStream* kept = topic.replica() ? topic.replication->holder->kept().find(entry.tag) : nullptr;
+    if (kept && kept->floor > upto && (topic.on_disk() || kept->floor >= kept->begins) &&
         kept->key != StreamKey{from.peer, from.incarnation})
       expired.push_back({next(upto), kept->floor});
+    // An empty entry says that this voter has nothing of the stream.
+    if (upto == Seq{} && expired.empty() && kept && !kept->expired()) continue;
     if (!writer.add(entry.tag, upto, expired)) break;
   }
   if (!writer.empty())
