@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Events for some members of a topic only: one of them, any one, or those in an area."""
 import collections
+import signal
 
 from harness import LabTest, main, until
 
@@ -57,13 +58,17 @@ class Targets(LabTest):
         events = [f"n{i}" for i in range(1000)]
         first = self.pub("--lines", "--any", "random", stdin="\n".join(events[:600]).encode())
         self.assertEqual(first.code, 0, first.error)
-        pub = nodes["a"].spawn("pub", "t", "--lines", "--any", "random", "--rate", "400", stdin="\n".join(events[600:]).encode())
-        subs["e"].need(lambda: len(subs["e"].out().splitlines()) > 170, "some of the rest")
-        nodes["e"].kill()
-        self.assertEqual(pub.wait(), 0, pub.err())
 
         def got():
             return collections.Counter(line for sub in subs.values() for line in sub.out().split())
+        until(lambda: len(got()) == 601, "the first events have arrived")
+        # A node that dies between its acknowledgement and the delivery loses the event, as targeting.md says.
+        # This one hangs first, so it dies with events that it has not acknowledged.
+        nodes["e"].send(signal.SIGSTOP)
+        pub = nodes["a"].spawn("pub", "t", "--lines", "--any", "random", "--rate", "400", stdin="\n".join(events[600:]).encode())
+        until(lambda: len(got()) > 661, "some of the rest")
+        nodes["e"].kill()
+        self.assertEqual(pub.wait(), 0, pub.err())
         until(lambda: len(got()) == 1001, "each event has arrived somewhere")
         each = {name: sum(line != "hello" for line in sub.out().split()) for name, sub in subs.items()}
         for name in "bcd":
