@@ -78,7 +78,7 @@ std::vector<StreamSpan> PayloadFetcher::missing_spans(const StreamSet& streams, 
       return StreamKey{span.publisher, span.incarnation};
     });
     if (same != spans.end())
-      same->upto = run.last();
+      same->upto = std::max(same->upto, run.last());  // A new log may number earlier events again.
     else if (spans.size() < context_.config.spans_max)
       spans.push_back({key->publisher, key->incarnation, Seq{from.raw() - 1}, run.last()});
     else
