@@ -110,6 +110,9 @@ class Directory {
   // The topic's replicas have decided who follows them: the same words of a quorum, type configuration.
   // It also takes one statement of amendments.hpp.
   void configure(Time now, TopicTag topic, Bytes statements, Active active, Effects& fx);
+  // Sends all statements of a record. In the control flow, they arrive before later events on that link.
+  void send_whole(Time now, LinkId to, const TopicRecord& record, Effects& fx,
+                  Flow flow = Flow::repair) const;
   // Puts a roster entry of ours among the topic's contacts.
   void announce_contact(Time now, TopicTag topic, Bytes statement, Active active, Effects& fx);
   // Names a newcomer as a contact while the topic has few: the member that lets it in does, so that a
@@ -236,7 +239,6 @@ class Directory {
               Effects& fx);
   void name_later(Time now, TopicTag topic);
   void push(Time now, Active to, Flow flow, const TopicRecord& record, Bytes statements, Effects& fx) const;
-  void send_whole(Time now, LinkId to, const TopicRecord& record, Effects& fx);
   [[nodiscard]] bool wanted(Time now, TopicTag topic, std::uint64_t version, LinkId from);
   void fetched(TopicTag topic, LinkId from, Effects& fx);
   void send_names(Time now, Active active, Effects& fx);

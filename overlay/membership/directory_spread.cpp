@@ -52,11 +52,11 @@ void Directory::push(Time now, Active to, Flow flow, const TopicRecord& record, 
     fx.send(to, flow, wire::TopicPush{record.tag, record.version, statements});
 }
 
-void Directory::send_whole(Time now, LinkId to, const TopicRecord& record, Effects& fx) {
+void Directory::send_whole(Time now, LinkId to, const TopicRecord& record, Effects& fx, Flow flow) const {
   std::vector<std::byte> whole;
   whole.reserve(record.counted);
   append_statements(record, whole);
-  push(now, {&to, 1}, Flow::repair, record, whole, fx);
+  push(now, {&to, 1}, flow, record, whole, fx);
 }
 
 // Whether to ask `from` for the topic now; remembers that it was asked.

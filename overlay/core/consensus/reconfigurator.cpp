@@ -24,6 +24,14 @@ bool was_told_live(const TopicState& topic) {
                              [](const auto& reading) { return reading->reader.live(); });
 }
 
+// The survivor alone is a quorum, so it announces numbers at once. Gossip is slower than those, and a member
+// would deliver events that no quorum of the replicas in its record has held.
+void send_recovery_ahead(Time now, PeerContext& peer, const TopicState& topic, const TopicRecord& record) {
+  for (const LinkInfo& link : peer.links.all())
+    if (!link.leads_to_leaf() && topic.members().find(link.peer))
+      peer.directory.send_whole(now, link.id, record, peer.fx, Flow::control);
+}
+
 }  // namespace
 
 void Reconfigurator::on(Time now, const LinkInfo& from, const wire::Nominate& message) {
@@ -230,6 +238,8 @@ void Reconfigurator::apply_contract(Time now, TopicState& topic, const TopicReco
 }
 
 void Reconfigurator::apply_voters(Time now, TopicState& topic, const TopicRecord& record) {
+  if (wire::is_recovery(record.configuration()) && record.replicas.has(peer_.self.id))
+    send_recovery_ahead(now, peer_, topic, record);
   TopicState& channel = topic.channel();
   apply_configuration(now, channel, channels_.channel_record(record));
   if (topic.voter() && channels_.is_outdated(*topic.voter(), record)) topic.ordering->stop_voter();
