@@ -65,26 +65,52 @@ void PageFetcher::add_due_holes(Time now, Time retry_at, SpanWriter& spans) {
   }
 }
 
+// An answer to a request for holes has the events of a stream in their order, so it shows the later holes
+// too.
+void PageFetcher::note_later_events(ReadPosition& position, SeqRange events) {
+  position.note_later_event(events.first);
+  if (position.done < position.searched && request_ && !request_->is_scan && events.first <= events.last)
+    later_holes_.on_seen(position.tag, events);
+}
+
+Seq PageFetcher::judge_known_holes(Time now, const ReadPosition& position) {
+  Seq lost;
+  for (const SeqRange& hole : later_holes_.after(position.tag, position.done)) {
+    if (hole.first > position.searched) break;
+    const Seq verdict = reader_.lost_upto(now, position.tag, hole);
+    // The verdict may be old, so a replica's latest answer must lack the events too.
+    if (hole.first == next(position.done) && position.after_hole > Seq{})
+      lost = std::min(verdict, positions_.hole_end(position));
+  }
+  return lost;
+}
+
+Seq PageFetcher::judge_hole(Time now, const ReadPosition& position, bool is_absent_everywhere) {
+  const Duration waited = now - position.missing_since;
+  const bool is_final = position.done < position.searched || is_absent_everywhere;
+  // The judge requests the events from every replica, which would multiply the load of a slow transfer.
+  const bool is_suspect = position.was_withheld || waited >= reader_.config.give_up_after;
+  if (waited < reader_.config.again_after ||
+      !(is_final || (is_suspect && reader_.has_searched(now, position.missing_since))))
+    return {};
+  return reader_.lost_upto(now, position.tag, {next(position.done), positions_.hole_end(position)});
+}
+
 void PageFetcher::skip_lost(Time now, Effects& fx) {
   if (is_receiving()) return;
+  later_holes_.forget_passed([&](StreamTag stream) { return positions_.find(stream)->done; });
   // The answers of all replicas lead to a verdict sooner.
   const Duration patience =
       reader_.config.unsure_after * (replicas_.reachable() == reader_.set.size() ? 3 : 1);
   for (ReadPosition* position : positions_.next_holes(now)) {
     if (!position->needs_events()) continue;
     const Seq done = position->done;
-    const Duration waited = now - position->missing_since;
     const std::size_t lacking = position->is_behind() ? position->absent_at.count() : 0;
-    const bool is_final = done < position->searched || lacking == reader_.set.size();
     // No event from a hole that a quorum lacks was acknowledged, so the reader need not have it to be live.
-    if (!reader_.is_bounded && lacking >= reader_.set.quorum() && waited >= patience)
+    if (!reader_.is_bounded && lacking >= reader_.set.quorum() && now - position->missing_since >= patience)
       positions_.end_history(*position);
-    // The judge requests the events from every replica, which would multiply the load of a slow transfer.
-    const bool is_suspect = position->was_withheld || waited >= reader_.config.give_up_after;
-    if (waited < reader_.config.again_after ||
-        !(is_final || (is_suspect && reader_.has_searched(now, position->missing_since))))
-      continue;
-    const Seq lost = reader_.lost_upto(now, position->tag, {next(done), positions_.hole_end(*position)});
+    Seq lost = judge_known_holes(now, *position);
+    if (lost <= done) lost = judge_hole(now, *position, lacking == reader_.set.size());
     if (lost <= done) continue;
     if (done >= position->searched) position->searched = position->known;
     fx.count(Counter::events_lost, lost.raw() - done.raw());
@@ -119,7 +145,7 @@ void PageFetcher::on_omitted(Time now, const StreamSpan& span, bool is_filtered,
   if (span.from <= position->done)
     return output_.report_gap(now, *position, span.upto,
                               is_filtered ? GapReason::not_for_you : GapReason::expired, fx);
-  position->note_later_event(next(span.from));
+  note_later_events(*position, {next(span.from), span.upto});
   if (is_filtered) positions_.request(now, *position, span.upto);
 }
 
@@ -134,7 +160,7 @@ void PageFetcher::on_batch(Time now, LinkId from, const wire::BatchView& batch, 
   if (positions_.clamp(*position, batch.last()) <= position->done) return;
   fx.count(Counter::events_pulled, batch.count);
   if (output_.try_deliver(now, *position, batch, bytes, 0, fx)) return claims_.forget(position->tag);
-  if (batch.first > next(position->done)) position->note_later_event(batch.first);
+  if (batch.first > next(position->done)) note_later_events(*position, {batch.first, batch.last()});
   output_.buffer(*position, batch.first, bytes, 0);
   positions_.request(now, *position, batch.last());
 }

@@ -6,6 +6,7 @@
 #include "overlay/past/answer_match.hpp"
 #include "overlay/past/answer_timer.hpp"
 #include "overlay/past/expiry_claims.hpp"
+#include "overlay/past/later_holes.hpp"
 #include "overlay/past/reader_output.hpp"
 #include "overlay/past/replica_picker.hpp"
 #include "overlay/past/spans.hpp"
@@ -57,6 +58,11 @@ class PageFetcher {
   };
 
   void add_due_holes(Time now, Time retry_at, SpanWriter& spans);
+  void note_later_events(ReadPosition& position, SeqRange events);
+  // Asks the LossJudge about all holes that answers have shown. Returns its verdict on the first one, or 0.
+  [[nodiscard]] Seq judge_known_holes(Time now, const ReadPosition& position);
+  // Returns the LossJudge's verdict on the position's hole, or 0. It asks only after a wait.
+  [[nodiscard]] Seq judge_hole(Time now, const ReadPosition& position, bool is_absent_everywhere);
   void expire(Time now, ReadPosition& position, Seq upto, Effects& fx);
   [[nodiscard]] bool may_be_repeat(const wire::PastGive& last);
   [[nodiscard]] bool is_receiving() const {
@@ -70,6 +76,7 @@ class PageFetcher {
   ReadWindow window_;
   AnswerTimer timer_;
   AnswerMatch match_;
+  LaterHoles later_holes_;
   ExpiryClaims claims_{reader_.set, reader_.links, reader_.self.id};
   std::optional<Request> request_;
   std::optional<LinkId> scanned_;
