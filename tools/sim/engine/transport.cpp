@@ -9,6 +9,7 @@ namespace boato::sim {
 namespace {
 constexpr Duration dial_timeout = std::chrono::milliseconds{500};
 constexpr Duration look_every = std::chrono::milliseconds{20};
+constexpr std::size_t prompt_report_bytes = std::size_t{256} << 10;
 
 Duration time_in_lane(Lane lane, std::size_t bytes) {
   return Duration{lane.bytes_per_s == 0 ? 0
@@ -385,6 +386,10 @@ void Transport::depart(Time now, std::uint32_t connection, std::uint8_t end, std
   if (way_out_.push(now, lane.id, {slot, connection * 2 + end, s.flow, bytes}))
     heap_.plan(now + takes, Happening::leaves, lane.id);
   plan_look(now, connection, end);
+  // A host reports the backlog after each turn. A replica relies on that to pace the pages of a long answer.
+  const std::size_t repairs = s.flow == Flow::repair ? way_out_.bytes(connection * 2 + end, Flow::repair) : 0;
+  if (repairs > prompt_report_bytes && repairs - bytes <= prompt_report_bytes)
+    heap_.plan(now, Happening::look, connection * 2 + end);
 }
 
 void Transport::on_leaves(Time now, std::uint32_t lane) {
