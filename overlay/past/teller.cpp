@@ -123,10 +123,10 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   });
   if (turn != next_pages_.end()) turn = next_pages_.erase(turn);
   const auto read_in_turn = [&] {
-    const bool waits =
-        is_link_busy(reading_, from.id) || std::ranges::count(next_pages_, from.id, [](const NextPage& page) {
-                                             return page.wish.to;
-                                           }) >= link_reads_max;
+    const bool waits = from.repair_backlog > page_backlog_max || is_link_busy(reading_, from.id) ||
+                       std::ranges::count(next_pages_, from.id, [](const NextPage& page) {
+                         return page.wish.to;
+                       }) >= link_reads_max;
     if (!waits || next_pages_.size() >= waiting_pages_max) return this->read(std::move(wish), kept, fx);
     next_pages_.insert(turn, {std::move(wish)});
     due_ = Time{};

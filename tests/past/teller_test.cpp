@@ -69,6 +69,28 @@ TEST_F(Telling, ARequestForEventsIsReadWhileTheSearchForTheStartGoesOn) {
   EXPECT_EQ(put_off_after_request(), 1);
 }
 
+TEST_F(Telling, ARequestWaitsUntilItsLinkHasRoomForAPage) {
+  std::size_t reads = 0;
+  PastTeller counting{{config, self, tag, topic, name, configuration, whole, lost, {}, [&](const ReadWish&) {
+                         ++reads;
+                         return ReadAnswer{};
+                       }}};
+  link(2);
+  LinkInfo& reader = *links.edit(LinkId{2});
+  const auto run = [&] {
+    for (int turn = 0; turn < 4; ++turn) counting.on_deadline(now, links, kept, fx);
+  };
+
+  reader.repair_backlog = std::size_t{1} << 20;
+  for (int repeat = 0; repeat < 3; ++repeat)
+    EXPECT_TRUE(counting.on(reader, wire::PastRead{tag, 5, 1, {}, {}}, kept, fx));
+  run();
+  EXPECT_EQ(reads, 0U);
+  reader.repair_backlog = 0;
+  run();
+  EXPECT_EQ(reads, 1U);
+}
+
 TEST_F(Telling, OnlyAValidBinaryKeyContinuesTheLastValues) {
   // A request is postponed while the store reads for an earlier one.
   const auto put_off_after = [&](std::string_view key) {
