@@ -27,7 +27,7 @@ void Settling::published(Time now, Seq first, Seq last, const EventRef& bytes) {
 void Settling::restart() {
   own_.clear();
   settled_ = 0;
-  held_ = {};
+  held_ = resent_ = {};
   decided_ = before_generation_ = Seq{};
   generation_ = 0;
   bytes_ = 0;
@@ -37,6 +37,7 @@ void Settling::restart() {
 void Settling::reseat(const wire::ReplicaSet& former, Effects& fx) {
   const std::array<Seq, wire::voters_max> said = std::exchange(held_, {});
   silent_rounds_ = {};
+  resent_ = {};
   for (const PeerId& replica : set_.voters())  // a smaller set may have a quorum already
     if (const auto before = former.index_of(replica)) on_held(replica, said[*before], fx);
 }
@@ -90,7 +91,7 @@ void Settling::on_held(const PeerId& replica, Seq upto, Effects& fx) {
 void Settling::on_link_down(const PeerId& peer) {
   const auto voter =
       peer == self_ || BOATO_MUTANT(401) ? std::nullopt : set_.index_of(peer);  // 401: it counts on
-  if (voter) held_[*voter] = Seq{};
+  if (voter) held_[*voter] = resent_[*voter] = Seq{};
 }
 
 // What a restarted replica need not have. It skips uncommitted events only on a verdict of the LossJudge.
@@ -153,6 +154,9 @@ void Settling::on_deadline(Time now, Effects& fx) {
       rounds = 0;
       continue;
     }
+    // The last resend may still wait in the queue. So may other repairs, which must not delay this one for
+    // ever.
+    if (link->repair_backlog > 0 && resent_[v] > held_[v] && rounds % rounds_per_late_resend != 0) continue;
     if (rounds % (1 + 2 * link->rtt / config_.push_after) != 0 && rounds <= eager_resends_max) continue;
     for (std::size_t i = settled_; i < own_.size() && bytes < config_.push_bytes; ++i) {
       const Own& own = own_[i];
@@ -160,7 +164,7 @@ void Settling::on_deadline(Time now, Effects& fx) {
       if (now - own.pushed < config_.push_after) break;
       bytes += own.bytes.size();
       fx.send(link->id, Flow::repair, wire::Repair{tag_, false}, own.bytes);
-      resent = std::max(resent, own.last);
+      resent = std::max(resent, resent_[v] = own.last);
       // The rest follows when the replica acknowledges these.
       if (rounds > eager_resends_max && ++batches == late_resend_batches) break;
     }

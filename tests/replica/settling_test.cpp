@@ -100,6 +100,23 @@ TEST_F(Settles, NothingIsResentBehindASlowTransfer) {
 }
 
 // It would number on from there, and the others never get a number.
+TEST_F(Settles, AResendThatMayStillBeQueuedIsRarelyRepeated) {
+  link(2);
+  publish(1);
+  LinkInfo& replica = *links.edit(links.all().front().id);
+  const auto sent_in = [&](int rounds) {
+    for (; rounds > 0; --rounds) settling.on_deadline(now = settling.next_deadline(), fx);
+    receipts();
+    return pushed.size();
+  };
+
+  replica.repair_backlog = 1;
+  EXPECT_EQ(sent_in(1), 1U) << "other repairs do not delay the first resend";
+  EXPECT_EQ(sent_in(16), 2U);
+  replica.repair_backlog = 0;
+  EXPECT_EQ(sent_in(16), 16U);
+}
+
 TEST_F(Settles, WhatIsNotDecidedYetIsNotPastForAReplicaThatIsLate) {
   settling.set_in_memory();
   link(4);
