@@ -78,6 +78,15 @@ bool may_predate_subscription(TopicState& topic, const Puller::Lost& lost) {
          (!lost.expired && !topic.progress.has_received_below(lost.stream, stream.tag(), lost.range.first));
 }
 
+// An event that came by repair and still waits for its commit may be older than the subscription, and so may
+// the lost events after it.
+bool follows_undelivered_repair(TopicState& topic, StreamIndex stream) {
+  const UniformGate* gate = topic.delivery.gate();
+  if (!gate || topic.delivery.total() || !topic.uses.delivers() || !topic.multicast.may_start_too_low())
+    return false;
+  return gate->waits(stream, topic.progress.lowest_repaired(stream, topic.streams[stream].tag()));
+}
+
 // The voters forget the commits of an ended stream once it has expired, so its held events would wait for
 // ever. A voter names its floor, or names nothing if it has forgotten that too. Only then does the age
 // decide.
@@ -168,7 +177,7 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
       (peer_.fx.deliveries().size() > delivered || topic.delivery.total() ||
        (arrived.batch.last() > topic.delivery.start_of(arrived.stream) &&
         topic.delivery.explain(arrived.stream, arrived.batch.last()))))
-    topic.progress.note_received(arrived.stream, stream.tag(), arrived.batch.last());
+    topic.progress.note_received(arrived.stream, stream.tag(), arrived.batch.last(), arrived.hops == 0);
   // A total order would take the numbers that the batch has skipped for evicted ones.
   if (stream.sparse()) apply_skips(now, topic);
   release(now, topic);
@@ -396,8 +405,10 @@ void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Los
   if (!expired) {
     peer_.fx.count(Counter::events_lost, range.count());
     peer_.fx.drop(DropReason::lost, topic.tag, key.publisher, range.count());
-    if (follows_uncommitted(topic, peer_.links, stream, key, range.first)) {
-      topic.multicast.report_unproven(now, LossCause::publisher_gone, peer_.fx);
+    const bool is_orphaned = follows_uncommitted(topic, peer_.links, stream, key, range.first);
+    if (is_orphaned || follows_undelivered_repair(topic, stream)) {
+      topic.multicast.report_unproven(now, is_orphaned ? LossCause::publisher_gone : LossCause::late_start,
+                                      peer_.fx);
       return topic.delivery.on_gap(stream, key, range, GapReason::not_for_you, peer_.fx);
     }
   }

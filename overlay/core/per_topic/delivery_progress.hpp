@@ -23,13 +23,18 @@ class DeliveryProgress {
   }
 
   // A stream's index is reused, so its tag is needed too.
-  void note_received(StreamIndex index, StreamTag stream, Seq event) {
+  void note_received(StreamIndex index, StreamTag stream, Seq event, bool is_repair) {
     if (lowest_.size() <= index.raw()) lowest_.resize(index.raw() + std::size_t{1});
-    if (!has_received_below(index, stream, event)) lowest_[index.raw()] = {stream, event};
+    if (!has_received_below(index, stream, event)) lowest_[index.raw()] = {stream, event, is_repair};
   }
   [[nodiscard]] bool has_received_below(StreamIndex index, StreamTag stream, Seq event) const {
-    return index.raw() < lowest_.size() && lowest_[index.raw()].first == stream &&
-           lowest_[index.raw()].second < event;
+    return index.raw() < lowest_.size() && lowest_[index.raw()].stream == stream &&
+           lowest_[index.raw()].event < event;
+  }
+  // The lowest received event of the stream if it came by repair, and otherwise 0.
+  [[nodiscard]] Seq lowest_repaired(StreamIndex index, StreamTag stream) const {
+    const Received lowest = index.raw() < lowest_.size() ? lowest_[index.raw()] : Received{};
+    return lowest.stream == stream && lowest.is_repair ? lowest.event : Seq{};
   }
 
   [[nodiscard]] bool ready_sent() const { return ready_sent_; }
@@ -48,10 +53,16 @@ class DeliveryProgress {
   [[nodiscard]] bool begins_to_wait(bool waits) { return !std::exchange(waits_, waits) && waits; }
 
  private:
+  struct Received {
+    StreamTag stream;
+    Seq event;
+    bool is_repair = false;
+  };
+
   bool waits_ = false;
   Time ready_at_{};
   std::uint64_t events_ = 0, ready_in_ = 0;
-  std::vector<std::pair<StreamTag, Seq>> lowest_;  // the lowest event of each stream since the subscription
+  std::vector<Received> lowest_;  // the lowest event of each stream since the subscription
   bool subscribed_ = false;
   bool ready_sent_ = false;
 };
