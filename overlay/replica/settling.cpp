@@ -14,6 +14,7 @@ namespace {
 
 // A replica that waits for its disk or for a recovery acknowledges nothing, however often it gets the events.
 constexpr std::uint32_t eager_resends_max = 64, rounds_per_late_resend = 8, late_resend_batches = 8;
+constexpr Duration queued_resend_wait = std::chrono::seconds{8};
 
 }  // namespace
 
@@ -156,7 +157,8 @@ void Settling::on_deadline(Time now, Effects& fx) {
     }
     // The last resend may still wait in the queue. So may other repairs, which must not delay this one for
     // ever.
-    if (link->repair_backlog > 0 && resent_[v] > held_[v] && rounds % rounds_per_late_resend != 0) continue;
+    if (link->repair_backlog > 0 && resent_[v] > held_[v] && now - resent_at_[v] < queued_resend_wait)
+      continue;
     if (rounds % (1 + 2 * link->rtt / config_.push_after) != 0 && rounds <= eager_resends_max) continue;
     for (std::size_t i = settled_; i < own_.size() && bytes < config_.push_bytes; ++i) {
       const Own& own = own_[i];
@@ -165,6 +167,7 @@ void Settling::on_deadline(Time now, Effects& fx) {
       bytes += own.bytes.size();
       fx.send(link->id, Flow::repair, wire::Repair{tag_, false}, own.bytes);
       resent = std::max(resent, resent_[v] = own.last);
+      resent_at_[v] = now;
       // The rest follows when the replica acknowledges these.
       if (rounds > eager_resends_max && ++batches == late_resend_batches) break;
     }

@@ -98,7 +98,8 @@ class Settling {
   Seq decided_;              // by their log
   Seq abandoned_;            // see start_after
   std::array<Seq, wire::voters_max> held_{};
-  std::array<Seq, wire::voters_max> resent_{};                   // The last event of the latest resend.
+  std::array<Seq, wire::voters_max> resent_{};  // The last event of the latest resend.
+  std::array<Time, wire::voters_max> resent_at_{};
   std::array<std::uint32_t, wire::voters_max> silent_rounds_{};  // Resends since the last acknowledgement.
   std::size_t bytes_ = 0;
   Time due_ = never;
