@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <array>
+#include <map>
 
 namespace boato {
 namespace {
@@ -299,11 +300,12 @@ bool PastTeller::plan_next_page(ReadWish wish, const ReadAnswer& answer, std::si
 
 void PastTeller::on_deadline(Time now, const LinkTable& links, const KeptStreams& kept, Effects& fx) {
   lister_.on_deadline(now, links, fx);
+  std::map<LinkId, std::ptrdiff_t> started;  // A read from memory ends at once, so `reading_` never shows it.
   for (NextPage& page : std::exchange(next_pages_, {})) {
     const LinkInfo* link = links.find(page.wish.to);
     if (!link) continue;
     if (std::exchange(page.is_flushed, true) && link->repair_backlog <= page_backlog_max &&
-        !is_link_busy(reading_, link->id))
+        !is_link_busy(reading_, link->id) && ++started[link->id] <= link_reads_max)
       read(std::move(page.wish), kept, fx);
     else
       next_pages_.push_back(std::move(page));
