@@ -69,17 +69,20 @@ void PageFetcher::add_due_holes(Time now, Time retry_at, SpanWriter& spans) {
 // too.
 void PageFetcher::note_later_events(ReadPosition& position, SeqRange events) {
   position.note_later_event(events.first);
+  position.was_passed_over = true;
   if (position.done < position.searched && request_ && !request_->is_scan && events.first <= events.last)
     later_holes_.on_seen(position.tag, events);
 }
 
 Seq PageFetcher::judge_known_holes(Time now, const ReadPosition& position) {
   Seq lost;
+  // These verdicts need no denial, so the reader must first have had its time to request the hole.
+  if (reader_.has_wait_limit || reader_.start.minority) return lost;
   for (const SeqRange& hole : later_holes_.after(position.tag, position.done)) {
     if (hole.first > position.searched) break;
     const Seq verdict = reader_.lost_upto(now, position.tag, hole);
     // The verdict may be old, so a replica's latest answer must lack the events too.
-    if (hole.first == next(position.done) && position.after_hole > Seq{})
+    if (hole.first == next(position.done) && position.was_passed_over)
       lost = std::min(verdict, positions_.hole_end(position));
   }
   return lost;

@@ -114,7 +114,7 @@ void ReadPositions::advance(Time now, ReadPosition& position, Seq upto) {
   position.wanted = std::max(position.wanted, upto);
   position.known = std::max(position.known, upto);
   position.absent_at.reset();
-  position.was_withheld = false;
+  position.was_withheld = position.was_passed_over = false;
   if (position.after_hole <= next(upto)) position.after_hole = Seq{};
   if (position.has_hole()) {
     position.missing_since = position.request_at = now;
@@ -132,6 +132,7 @@ void ReadPositions::retry_lost(Time now) {
     position.retried = position.done;
     position.done = Seq{std::exchange(position.first_lost, {}).raw() - 1};
     position.after_hole = {};
+    position.was_passed_over = false;
     if (!was_behind && position.is_behind()) ++behind_;
     with_hole_.emplace(position.key, &position);
     position.missing_since = position.request_at = now;

@@ -30,6 +30,7 @@ struct ReadPosition {
   Time request_at = never;
   std::bitset<wire::voters_max> absent_at;  // These replicas have answered past_absent for the hole.
   bool was_withheld = false;                // A replica has answered without the first event of the hole.
+  bool was_passed_over = false;             // A replica has sent later events instead.
   std::optional<wire::Cause> awaited;       // The next event waits for this cause.
   Time awaited_since{};
   ReadAhead ahead;

@@ -29,6 +29,7 @@ struct ReaderContext {
   LostUpto lost_upto{};
   Signing signing = Signing::publisher;
   bool replicas_start_late = false;  // A new or restarted replica lacks the events from before its start.
+  bool has_wait_limit = false;       // `lost_upto` gives up after `node.repair_wait_max`, without any denial.
 };
 
 struct ReaderState : ReaderContext {

@@ -34,6 +34,8 @@ LostUpto judge_of(TopicState& topic, bool from_minority = false) {
   };
 }
 
+bool has_wait_limit(const PeerContext& peer) { return peer.config.multicast.repair_wait_max > Duration{0}; }
+
 // In-memory replicas of release 0.1.0 serve no history.
 bool serves_from_memory(const LinkTable& links, const TopicState& topic) {
   return wire::is_total(topic.contract().order) &&
@@ -77,13 +79,13 @@ Result<ReaderId, Errc> HistoryReaders::open(Time now, TopicState& topic, PastSta
   const ReaderId id{++last_id_};
   const wire::ReplicaSet& replicas = topic.replication->set;
   const auto by_number = topic.ordering ? std::optional{start} : std::nullopt;
-  Reading& reading =
-      topic.readers.add(now, PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id,
-                                         nullptr, std::move(where), causal ? &topic.delivery : nullptr,
-                                         judge_of(topic, start.minority), topic.contract().signing},
-                                        id,
-                                        std::move(start),
-                                        peer_.rng.fork("reader")});
+  Reading& reading = topic.readers.add(
+      now, PastReader{{config, peer_.self, peer_.links, replicas, topic.tag, topic.id, nullptr,
+                       std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic, start.minority),
+                       topic.contract().signing, false, has_wait_limit(peer_)},
+                      id,
+                      std::move(start),
+                      peer_.rng.fork("reader")});
   reading.by_number = by_number;
   if (!durable.empty()) {
     reading.cursor.emplace(Attachment::Context{config, peer_.self, peer_.links, replicas, topic.tag}, id,
@@ -108,12 +110,12 @@ Result<ReaderId, Errc> HistoryReaders::open_replay(Time now, TopicState& topic, 
   }
   const bool causal = missing.order == Order::causal;
   if (causal) where.clear();
-  PastReader reader{
-      {config, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id, nullptr,
-       std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic), topic.contract().signing},
-      id,
-      {},
-      peer_.rng.fork("reader")};
+  PastReader reader{{config, peer_.self, peer_.links, topic.replication->set, topic.tag, topic.id, nullptr,
+                     std::move(where), causal ? &topic.delivery : nullptr, judge_of(topic),
+                     topic.contract().signing, false, has_wait_limit(peer_)},
+                    id,
+                    {},
+                    peer_.rng.fork("reader")};
   reader.read_only(missing.streams);
   topic.readers.add(now, std::move(reader));
   return id;
@@ -294,7 +296,8 @@ void HistoryReaders::steer_channel(Time now, TopicState& topic, NumberedReader& 
                                        nullptr,
                                        judge_of(channel, start->minority),
                                        Signing::publisher,
-                                       !topic.transfers_state()},
+                                       !topic.transfers_state(),
+                                       has_wait_limit(peer_)},
                                       reader.channel_reader(),
                                       *start,
                                       peer_.rng.fork("reader")});
