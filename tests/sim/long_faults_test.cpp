@@ -190,6 +190,16 @@ TEST(LongWorlds, LeavesAreOfflineForAWeek) {
   EXPECT_GT(report.figures.get("deliveries"), 3000);
 }
 
+TEST(LongFaults, FilteredEventsAreRepairedWithFewCopiesOverASlowUplink) {
+  ScenarioError error;
+  const auto scenario = load_scenario("select-slow-uplink", "tools/sim/scenarios", error);
+  if (!scenario) FAIL() << error.text;
+  const Report report = run_with_seed(*scenario, 1);
+  EXPECT_TRUE(report.good()) << to_text(report);
+  EXPECT_GT(report.figures.get("deliveries"), 500);
+  EXPECT_LE(report.figures.get("received_copies"), 1.5);
+}
+
 // The name of a file is the seed that it needs.
 class SavedWorld : public ::testing::TestWithParam<std::uint64_t> {};
 
@@ -219,7 +229,7 @@ INSTANTIATE_TEST_SUITE_P(
                       9110019, 9120003, 9130018, 9130056, 9130110, 9130124, 343, 442, 8, 9, 990068, 990136,
                       993482, 993533, 993630, 993971, 994056, 994251, 994710, 995085, 996592, 991633, 996236,
                       996933, 997120, 997511, 997940, 998555, 1000168, 1001425, 1001654, 1002397, 1004199,
-                      1004595, 1004724, 1004851, 1007467, 1010083, 1010410, 1010910, 1011612));
+                      1004595, 1004724, 1004851, 1007467, 1010083, 1010410, 1010910, 1011612, 991108));
 
 }  // namespace
 }  // namespace boato::sim

@@ -133,9 +133,12 @@ bool VouchScanner::in_flight(const Scan& state, const CachedBatch& cached, Seq s
   const Duration transit = overtaken ? context_.config.vouch_after : context_.config.vouch_every;
   if (query.own && query.filter_was_known && state.now - cached.at < transit) return true;
   if (!state.link) return false;
+  // The queue may still hold the last answer. On a slow uplink, copies of it would crowd out everything else.
+  if (state.link->backlog > state.link->repair_backlog + context_.config.vouch_bytes_max) return true;
   if (context_.links.is_sending(context_.tag, *state.link) && (!overtaken || state.link->backlog > 0))
     return true;
-  return ledger_.under_way(state.link->id, context_.tag, cached.bytes, seq);
+  const bool has_queue = state.link->backlog > state.link->repair_backlog;
+  return ledger_.under_way(state.link->id, context_.tag, cached.bytes, seq, has_queue);
 }
 
 // An event that is not here might match the filter, so the answer must end before it. That holds for a

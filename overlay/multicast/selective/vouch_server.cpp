@@ -98,9 +98,11 @@ void VouchServer::answer(Time now, const Request& request, Effects& fx) {
     for (const EventRef& batch : std::exchange(findings.missing, {}))
       if (link) fx.send(link->id, Flow::repair, wire::Repair{context_.tag, false}, batch);
   }
-  for (EventRef& batch : findings.missing)
-    courier_.bring(now, std::span{&recipient, 1}, make_duty(context_, std::move(batch)),
-                   stream.key().publisher, fx);
+  for (EventRef& batch : findings.missing) {
+    Duty duty = make_duty(context_, std::move(batch));
+    duty.is_answer = true;
+    courier_.bring(now, std::span{&recipient, 1}, duty, stream.key().publisher, fx);
+  }
 
   if (!vouches || findings.vouched_upto < from) return;
   // A replica that adds nothing stays silent, because another replica may know more.

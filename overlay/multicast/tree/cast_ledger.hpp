@@ -54,6 +54,7 @@ struct Duty {
   wire::Site site = 0;       // of the members in the interval, if the flags have wire::cast_in_site
   bool is_for_leaf = false;  // No other member can take it over.
   bool is_last_hop = false;  // The child has nobody to forward it to, so no takeover is urgent.
+  bool is_answer = false;    // Its recipient has asked for it, and asks again if it does not come.
 };
 
 // A duty that nobody has taken in time, and who should have.
