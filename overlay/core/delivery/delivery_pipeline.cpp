@@ -172,12 +172,13 @@ void DeliveryPipeline::on_batch(Time now, TopicState& topic, const Arrived& arri
   topic.delivery.on_batch(now, {arrived.stream, &arrived.batch, &arrived.bytes, arrived.hops},
                           arrived.fresh.ranges(), peer_.fx);
   // A restarted replica also receives events below the start of its subscription. In a uniform topic, even
-  // those wait for their commit.
+  // those wait for their commit. In a sparse stream, a repair arrives like a new event.
   if (!topic.progress.has_received_below(arrived.stream, stream.tag(), arrived.batch.last()) &&
       (peer_.fx.deliveries().size() > delivered || topic.delivery.total() ||
        (arrived.batch.last() > topic.delivery.start_of(arrived.stream) &&
         topic.delivery.explain(arrived.stream, arrived.batch.last()))))
-    topic.progress.note_received(arrived.stream, stream.tag(), arrived.batch.last(), arrived.hops == 0);
+    topic.progress.note_received(arrived.stream, stream.tag(), arrived.batch.last(),
+                                 arrived.hops == 0 || stream.sparse());
   // A total order would take the numbers that the batch has skipped for evicted ones.
   if (stream.sparse()) apply_skips(now, topic);
   release(now, topic);

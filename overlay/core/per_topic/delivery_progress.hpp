@@ -31,7 +31,7 @@ class DeliveryProgress {
     return index.raw() < lowest_.size() && lowest_[index.raw()].stream == stream &&
            lowest_[index.raw()].event < event;
   }
-  // The lowest received event of the stream if it came by repair, and otherwise 0.
+  // The lowest received event of the stream if it may have come by repair, and otherwise 0.
   [[nodiscard]] Seq lowest_repaired(StreamIndex index, StreamTag stream) const {
     const Received lowest = index.raw() < lowest_.size() ? lowest_[index.raw()] : Received{};
     return lowest.stream == stream && lowest.is_repair ? lowest.event : Seq{};
