@@ -134,7 +134,9 @@ bool VouchScanner::in_flight(const Scan& state, const CachedBatch& cached, Seq s
   if (query.own && query.filter_was_known && state.now - cached.at < transit) return true;
   if (!state.link) return false;
   // The queue may still hold the last answer. On a slow uplink, copies of it would crowd out everything else.
-  if (state.link->backlog > state.link->repair_backlog + context_.config.vouch_bytes_max) return true;
+  if (state.link->backlog > state.link->repair_backlog + context_.config.vouch_bytes_max &&
+      !ledger_.overtakes(state.link->id, context_.tag))
+    return true;
   if (context_.links.is_sending(context_.tag, *state.link) && (!overtaken || state.link->backlog > 0))
     return true;
   const bool has_queue = state.link->backlog > state.link->repair_backlog;
