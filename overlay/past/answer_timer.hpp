@@ -53,6 +53,14 @@ class AnswerTimer {
     return true;
   }
 
+  // Call it for each part of any answer. A repeated request replaces a long answer, whose end then never
+  // comes.
+  void on_part(Time now, LinkId replica) {
+    const auto at = late_.find(replica);
+    if (at == late_.end() || at->second.waits_since == never) return;
+    at->second.timeout = std::clamp(2 * (now - at->second.waits_since), at->second.timeout, longest);
+  }
+
   // Call it at the end of every other answer, also if its request has timed out.
   void on_answer(Time now, LinkId replica) {
     answered_at_ = now;

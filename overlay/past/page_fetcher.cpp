@@ -123,6 +123,7 @@ void PageFetcher::skip_lost(Time now, Effects& fx) {
 }
 
 void PageFetcher::on_part(Time now, LinkId from, const wire::PastGive& part, bool is_empty) {
+  timer_.on_part(now, from);
   if (!request_ || request_->link != from) return;
   window_.on_part(now, part);
   request_->timeout_at = now + timer_.timeout(from);

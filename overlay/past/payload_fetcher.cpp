@@ -218,6 +218,7 @@ bool PayloadFetcher::on(Time now, const LinkInfo& from, const wire::PastGive& gi
   }
   answer_is_empty_ = answer_is_empty_ && body.size() == 0 && spans.empty();
   const bool is_last = (give.flags & wire::past_last) != 0;
+  timer_.on_part(now, from.id);
   if (is_last && awaits(from.id) && match_.take_mismatch() && timer_.take_repeat(from.id)) return true;
   if (is_last) timer_.on_answer(now, from.id);
   if (!awaits(from.id)) return true;
