@@ -208,6 +208,19 @@ TEST(AnswerTimer, ADroppedRequestDoesNotMakeAReplicaSlow) {
   EXPECT_EQ(timer.timeout(first), seconds{2});
 }
 
+TEST(AnswerTimer, ALatePartLengthensTheTimeoutBeforeItsAnswerEnds) {
+  using std::chrono::seconds;
+  AnswerTimer timer{seconds{2}};
+  const LinkId replica{1};
+  timer.on_request(Time{}, replica);
+  timer.on_part(Time{} + seconds{1}, replica);
+  EXPECT_EQ(timer.timeout(replica), seconds{2});
+
+  timer.on_timeout(replica);
+  timer.on_part(Time{} + seconds{5}, replica);
+  EXPECT_EQ(timer.timeout(replica), seconds{10});
+}
+
 TEST(AnswerTimer, AnAnswerThatWasMistakenForARepeatCountsTheNextTime) {
   const LinkId replica{1};
   AnswerTimer timer{seconds{2}};
