@@ -372,11 +372,24 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
     if (const auto publisher = holders_.publisher_of(stream); publisher && !holders_.may_run(*publisher))
       searched_.insert(stream);
   }
-  if (std::exchange(inquiry.confirms, true))
+  if (std::exchange(inquiry.confirms, true)) {
     inquiry.lost = denied;
-  else
+    hurry_next_hole(inquiry.subject);
+  } else {
     inquiry.answers.clear();
+  }
   due_ = now + inquiry_answer_delay;
+}
+
+// A replica reads its store for only one range of a request. The silence about the later holes of a stream
+// is therefore no reason to back off once they have their turn.
+void LossJudge::hurry_next_hole(const Subject& judged) {
+  const auto next_hole = inquiries_.upper_bound(judged);
+  if (judged.kind != Kind::stored || next_hole == inquiries_.end() ||
+      next_hole->first.stream != judged.stream || next_hole->first.kind != Kind::stored)
+    return;
+  for (auto& [peer, answer] : next_hole->second.answers)
+    answer = {.denied = answer.denied, .has_abstained = answer.has_abstained};
 }
 
 // Each holder would send a copy, so one peer is asked first, and one more for each denial.

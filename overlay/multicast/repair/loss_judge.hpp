@@ -130,6 +130,7 @@ class LossJudge {
   [[nodiscard]] Seq denied_by_disks(const Inquiry& inquiry) const;
   [[nodiscard]] bool is_denied_by(const PeerId& publisher, StreamTag stream, Seq last) const;
   void advance(Time now, Inquiry& inquiry, Requests& requests, Effects& fx);
+  void hurry_next_hole(const Subject& judged);
   void ask(Time now, Inquiry& inquiry, std::vector<PeerId> peers, Requests& requests, Effects& fx);
   void send(Time now, const Requests& requests, Effects& fx);
   [[nodiscard]] auto inquiries_of(StreamTag stream) {
