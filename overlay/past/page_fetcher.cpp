@@ -76,7 +76,7 @@ void PageFetcher::note_later_events(ReadPosition& position, SeqRange events) {
 
 Seq PageFetcher::judge_known_holes(Time now, const ReadPosition& position) {
   Seq lost;
-  // These verdicts need no denial, so the reader must first have had its time to request the hole.
+  // A wait limit and a minority read give verdicts without denials, so each hole needs its own wait.
   if (reader_.has_wait_limit || reader_.start.minority) return lost;
   for (const SeqRange& hole : later_holes_.after(position.tag, position.done)) {
     if (hole.first > position.searched) break;

@@ -155,8 +155,7 @@ void Settling::on_deadline(Time now, Effects& fx) {
       rounds = 0;
       continue;
     }
-    // The last resend may still wait in the queue. So may other repairs, which must not delay this one for
-    // ever.
+    // The last resend may still be queued. The wait is limited, because the backlog may be other repairs.
     if (link->repair_backlog > 0 && resent_[v] > held_[v] && now - resent_at_[v] < queued_resend_wait)
       continue;
     if (rounds % (1 + 2 * link->rtt / config_.push_after) != 0 && rounds <= eager_resends_max) continue;

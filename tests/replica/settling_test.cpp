@@ -99,7 +99,6 @@ TEST_F(Settles, NothingIsResentBehindASlowTransfer) {
   }
 }
 
-// It would number on from there, and the others never get a number.
 TEST_F(Settles, AResendThatMayStillBeQueuedIsRarelyRepeated) {
   link(2);
   publish(1);
@@ -117,6 +116,7 @@ TEST_F(Settles, AResendThatMayStillBeQueuedIsRarelyRepeated) {
   EXPECT_EQ(sent_in(16), 16U);
 }
 
+// It would number on from there, and the others never get a number.
 TEST_F(Settles, WhatIsNotDecidedYetIsNotPastForAReplicaThatIsLate) {
   settling.set_in_memory();
   link(4);

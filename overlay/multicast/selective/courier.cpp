@@ -352,7 +352,8 @@ void Courier::take_over(Time now, const Duty& duty, const PeerId& publisher, Eff
   fx.count(Counter::takeovers);
   std::vector<Recipient> list = list_;  // bring() may not walk what it reuses
   // A child whose link stands is mostly late, and else asks. Its own copy by way of carriers would be several
-  // frames that may be late in turn. A publisher needs the receipt, so it sends all but answers again.
+  // frames that may be late in turn. A publisher sends a new event again, because it needs the receipt.
+  // An answer to VOUCH needs no such copy, because its requester asks again.
   if ((duty.hops > 0 || duty.is_answer) && duty.takeovers > 0 && duty.takeovers <= std::size(duty.tried)) {
     const MemberRecord* child = member(name_of(duty.tried[duty.takeovers - 1]));
     if (const LinkInfo* link = child ? context_.links.find(child->id) : nullptr; link && !link->lagging)
