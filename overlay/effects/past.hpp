@@ -76,6 +76,8 @@ struct ReadWish {
 
   // Not 0: the answer has about `window` bytes of this generation's index, from the number `start.value` on.
   std::uint64_t index_generation = 0;
+  // A page of events ends with the batch that reaches this size, so that it fits the queue of its link.
+  std::size_t page_bytes = SIZE_MAX;
 
   // The ranges belong to an order channel. The answer says where a reader of this sequence number begins.
   [[nodiscard]] bool seeks_number() const { return start.kind == PastKind::beginning; }

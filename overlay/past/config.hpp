@@ -4,6 +4,7 @@
 #include "overlay/base/strong.hpp"
 #include "overlay/stream/stream.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -40,6 +41,15 @@ struct PastConfig {
   ReadBudget* budget = nullptr;  // Null: the readers have no common limit.
   // The replica's side.
   std::size_t reads_max = 64;  // that wait for the store, of one topic
+  // A link's repair queue drops what does not fit. A replica therefore reads a page only behind a short
+  // backlog, and leaves room for the batch or stored row that crosses the page's limit.
+  std::size_t page_backlog_max = std::size_t{256} << 10;
+  std::size_t page_bytes_max = std::size_t{384} << 10;
+  // Lowers both limits for a queue that is smaller than the default one.
+  void fit_pages_to(std::size_t repair_queue_bytes) {
+    page_backlog_max = std::min(page_backlog_max, repair_queue_bytes / 4);
+    page_bytes_max = std::min(page_bytes_max, repair_queue_bytes / 8 * 3 + 1);
+  }
 
   // Cursors.
   Duration save_every = std::chrono::seconds{1};

@@ -11,8 +11,8 @@ namespace boato {
 namespace {
 
 std::size_t memory_page_bytes(const RamStore& store, const ReadWish& wish) {
-  return static_cast<std::size_t>(
-      std::min<std::uint64_t>(store.read_bytes_max(), wish.window > 0 ? wish.window : SIZE_MAX));
+  return static_cast<std::size_t>(std::min<std::uint64_t>(
+      {store.read_bytes_max(), wish.page_bytes, wish.window > 0 ? wish.window : SIZE_MAX}));
 }
 
 ReadAnswer read_arrived(const RamStore& store, const ReadWish& wish) {

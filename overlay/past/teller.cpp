@@ -18,9 +18,7 @@
 namespace boato {
 namespace {
 
-constexpr std::size_t left_out_max = 128;  // spans of one message
-// A page must fit into the link's repair queue behind this backlog.
-constexpr std::size_t page_backlog_max = std::size_t{256} << 10;
+constexpr std::size_t left_out_max = 128;                         // spans of one message
 constexpr std::size_t page_charge_least = std::size_t{64} << 10;  // also if its events were filtered
 constexpr Duration page_poll_every = std::chrono::milliseconds{1};
 // The pages of many readers would overflow their link's queue, so further requests wait for their turn.
@@ -117,6 +115,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   ReadWish wish{from.id,    context_.tag, context_.topic,         ReaderId{read.reader}, {},
                 read.place, {},           std::string{read.where}};
   wish.window = std::min(window, read_window_max);
+  if (from.id != LinkId{}) wish.page_bytes = context_.config.page_bytes_max;
   wish.below_floor = wire::is_catch_up_reader(read.reader) && !context_.read_memory;
   // A repeated request keeps its place.
   auto turn = std::ranges::find_if(next_pages_, [&](const NextPage& page) {
@@ -124,10 +123,10 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   });
   if (turn != next_pages_.end()) turn = next_pages_.erase(turn);
   const auto read_in_turn = [&] {
-    const bool waits = from.repair_backlog > page_backlog_max || is_link_busy(reading_, from.id) ||
-                       std::ranges::count(next_pages_, from.id, [](const NextPage& page) {
-                         return page.wish.to;
-                       }) >= link_reads_max;
+    const bool waits =
+        from.repair_backlog > context_.config.page_backlog_max || is_link_busy(reading_, from.id) ||
+        std::ranges::count(next_pages_, from.id, [](const NextPage& page) { return page.wish.to; }) >=
+            link_reads_max;
     if (!waits || next_pages_.size() >= waiting_pages_max) return this->read(std::move(wish), kept, fx);
     next_pages_.insert(turn, {std::move(wish)});
     due_ = Time{};
@@ -304,7 +303,7 @@ void PastTeller::on_deadline(Time now, const LinkTable& links, const KeptStreams
   for (NextPage& page : std::exchange(next_pages_, {})) {
     const LinkInfo* link = links.find(page.wish.to);
     if (!link) continue;
-    if (std::exchange(page.is_flushed, true) && link->repair_backlog <= page_backlog_max &&
+    if (std::exchange(page.is_flushed, true) && link->repair_backlog <= context_.config.page_backlog_max &&
         !is_link_busy(reading_, link->id) && ++started[link->id] <= link_reads_max)
       read(std::move(page.wish), kept, fx);
     else

@@ -91,6 +91,27 @@ TEST_F(Telling, ARequestWaitsUntilItsLinkHasRoomForAPage) {
   EXPECT_EQ(reads, 1U);
 }
 
+TEST_F(Telling, APageAndTheBacklogBeforeItFitASmallRepairQueue) {
+  constexpr std::size_t queue_bytes = std::size_t{64} << 10;
+  config.fit_pages_to(queue_bytes);
+  std::vector<std::size_t> pages;
+  PastTeller measuring{
+      {config, self, tag, topic, name, configuration, whole, lost, {}, [&](const ReadWish& wish) {
+         pages.push_back(wish.page_bytes);
+         return ReadAnswer{};
+       }}};
+  link(2);
+  LinkInfo& reader = *links.edit(LinkId{2});
+
+  reader.repair_backlog = queue_bytes / 2;
+  EXPECT_TRUE(measuring.on(reader, wire::PastRead{tag, 5, 1, {}, {}}, kept, fx));
+  EXPECT_TRUE(pages.empty());
+  reader.repair_backlog = 0;
+  for (int turn = 0; turn < 2; ++turn) measuring.on_deadline(now, links, kept, fx);
+  ASSERT_EQ(pages.size(), 1U);
+  EXPECT_LE(pages.front(), queue_bytes / 2);
+}
+
 TEST_F(Telling, OnlyAValidBinaryKeyContinuesTheLastValues) {
   // A request is postponed while the store reads for an earlier one.
   const auto put_off_after = [&](std::string_view key) {

@@ -362,6 +362,7 @@ void derive_limits(Settings& settings) {
   membership.active_seed_max = membership.active_max + membership.active_max / 3;
   membership.active_target = std::min(membership.active_target, membership.active_max);
   settings.core.relay.relayed_links_max = settings.links_max;
+  settings.core.past.fit_pages_to(settings.link.queued_bytes_max[static_cast<std::size_t>(Flow::repair)]);
 }
 
 Result<void> apply_leaf(Settings& settings, Options& options) {

@@ -22,7 +22,8 @@ StreamSpan span_of(const GoneRange& gone) {
 class StoreRead {
  public:
   StoreRead(LogReader& reader, const ReadWish& wish) : reader_{reader}, wish_{wish}, read_{wish, {}, {}} {
-    limits_.bytes_max = wish.reader == ReaderId{} ? pull_bytes_max : stored_page_bytes;
+    limits_.bytes_max =
+        std::min(wish.reader == ReaderId{} ? pull_bytes_max : stored_page_bytes, wish.page_bytes);
     if (wish.reader != ReaderId{} && wish.reader.raw() < wire::catch_up_reader_first + wire::catch_up_readers)
       limits_.rows_max = page_batches_max;
     if (wish.window > 0) limits_.bytes_max = std::min<std::size_t>(limits_.bytes_max, wish.window);

@@ -249,10 +249,11 @@ std::pair<ReadAnswer, std::vector<std::vector<std::byte>>> Disk::read(const Read
     return stream == topic.streams.end() ? std::nullopt : stream->second.announcement(seq);
   };
   if (wish.seeks_number()) return {seek_number(wish, announcement), {}};
+  const std::size_t page_bytes = std::min(read_bytes_max, wish.page_bytes);
   std::size_t bytes = 0;
   if (wish.place > 0) {
     std::size_t at = std::max<std::size_t>(wish.place - 1, topic.oldest);
-    for (; at < topic.arrived.size() && bytes < read_bytes_max; ++at) {
+    for (; at < topic.arrived.size() && bytes < page_bytes; ++at) {
       const Stream& stream = topic.streams.at(topic.arrived[at].key);
       const auto batch = stream.batches.find(topic.arrived[at].first);
       if (batch == stream.batches.end()) continue;
@@ -288,7 +289,7 @@ std::pair<ReadAnswer, std::vector<std::vector<std::byte>>> Disk::read(const Read
     if (stream == topic.streams.end()) continue;
     for (const auto& [first, batch] : stream->second.batches) {
       if (batch.last <= span.from || first > span.upto) continue;
-      if (bytes >= read_bytes_max) {
+      if (bytes >= page_bytes) {
         answer.more = true;
         return {answer, batches};
       }

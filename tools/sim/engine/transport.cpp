@@ -388,7 +388,8 @@ void Transport::depart(Time now, std::uint32_t connection, std::uint8_t end, std
   plan_look(now, connection, end);
   // A host reports the backlog after each turn. A replica relies on that to pace the pages of a long answer.
   const std::size_t repairs = s.flow == Flow::repair ? way_out_.bytes(connection * 2 + end, Flow::repair) : 0;
-  if (repairs > prompt_report_bytes && repairs - bytes <= prompt_report_bytes)
+  const std::size_t prompt_from = std::min(prompt_report_bytes, conditions_.dials.queue_max / 4);
+  if (repairs > prompt_from && repairs - bytes <= prompt_from)
     heap_.plan(now, Happening::look, connection * 2 + end);
 }
 

@@ -93,6 +93,8 @@ Run::Run(Scenario scenario, RunOptions options)
   w.core.relay.relayed_links_max = links_max;
   w.core.fleet.expect = scenario_.expect;
   w.core.past.index_lag_least = 8;
+  // Full links apply `queue_max` only to the reliable queue.
+  if (!scenario_.full_links) w.core.past.fit_pages_to(scenario_.network.queue_max);
   SuccessionConfig& succession = w.core.replication.succession;
   succession.replace_after = scenario_.replace_after;
   succession.grow_after = std::min(succession.grow_after, scenario_.replace_after);
