@@ -16,6 +16,14 @@ namespace {
 constexpr std::size_t announcement_bytes_max = std::size_t{16} << 10;
 constexpr std::size_t repeated_runs_max = 64;
 
+// An age limit spares only the announcement that arrived last. That must be the one for the newest batch,
+// which the topic spares too. A follower that has repeated older runs therefore repeats the newest one.
+bool must_repeat_last_run(const Ordering& o) {
+  const auto runs = o.voter()->committed();
+  return o.announced_old_runs && !runs.empty() && runs.back().count > 0 &&
+         runs.back().number + runs.back().count > o.channel().multicast.mark();
+}
+
 // Removes the committed runs that the order channel has already carried.
 void discard_announced(Ordering& o) {
   OrderVoter& voter = *o.voter();
@@ -34,6 +42,7 @@ void discard_announced(Ordering& o) {
     if (!announced(run)) break;
     ++count;
   }
+  if (count == voter.committed().size() && must_repeat_last_run(o)) --count;
   if (BOATO_MUTANT(mutant::new_leader_does_not_repeat) && !voter.is_leader())
     count = voter.committed().size();
   voter.consume(count);
@@ -92,6 +101,8 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   if (const auto lacks = o.voter()->missing_payload()) fetch_payload(now, topic, lacks->first, lacks->second);
   discard_announced(o);
   const std::vector<OrderedRun> runs = runs_to_announce(o);
+  if (!runs.empty() && topic.contract().retain_for > Duration{0})
+    o.announced_old_runs = !o.voter()->is_leader() && !must_repeat_last_run(o);
   o.voter()->consume(runs.size());
   const std::size_t urgent = o.voter()->records().size();
   o.voter()->store_commit();  // It shares the write of the announcement.

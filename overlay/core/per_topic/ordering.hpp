@@ -64,7 +64,8 @@ class Ordering {
   EarlyRuns early;
   ConditionScan scan;
   std::optional<LogRebuilder> rebuilder;
-  bool journal_is_lost = false;  // The store had a damaged voter journal, or was rescued without one.
+  bool journal_is_lost = false;     // The store had a damaged voter journal, or was rescued without one.
+  bool announced_old_runs = false;  // The voter has repeated runs, and not the newest one since.
   GenerationReport report;
   std::uint64_t reported_log = 0;        // The voter has named this generation to the linked members.
   std::vector<StreamKey> moved_streams;  // report_left_behind() has already checked these for a gap.
