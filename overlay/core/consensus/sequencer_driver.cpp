@@ -20,7 +20,8 @@ constexpr std::size_t repeated_runs_max = 64;
 // which the topic spares too. A follower that has repeated older runs therefore repeats the newest one.
 bool must_repeat_last_run(const Ordering& o) {
   const auto runs = o.voter()->committed();
-  return o.announced_old_runs && !runs.empty() && runs.back().count > 0 &&
+  return o.announced_old_runs && !o.announced.resuming() && !runs.empty() && runs.back().count > 0 &&
+         runs.back().generation == o.announced.generation() &&
          runs.back().number + runs.back().count > o.channel().multicast.mark();
 }
 
@@ -101,8 +102,10 @@ void SequencerDriver::step(Time now, TopicState& topic) {
   if (const auto lacks = o.voter()->missing_payload()) fetch_payload(now, topic, lacks->first, lacks->second);
   discard_announced(o);
   const std::vector<OrderedRun> runs = runs_to_announce(o);
-  if (!runs.empty() && topic.contract().retain_for > Duration{0})
-    o.announced_old_runs = !o.voter()->is_leader() && !must_repeat_last_run(o);
+  if (!runs.empty() && topic.contract().retain_for > Duration{0}) {
+    const bool repeats_newest = runs.size() == o.voter()->committed().size() && must_repeat_last_run(o);
+    o.announced_old_runs = !o.voter()->is_leader() && !repeats_newest;
+  }
   o.voter()->consume(runs.size());
   const std::size_t urgent = o.voter()->records().size();
   o.voter()->store_commit();  // It shares the write of the announcement.
