@@ -3,7 +3,9 @@
 
 #include "overlay/base/bytes.hpp"
 #include "overlay/base/check.hpp"
+#include "overlay/wire/codec.hpp"
 #include "overlay/wire/kind.hpp"
+#include "overlay/wire/past_messages.hpp"
 
 #include <algorithm>
 #include <cstring>
@@ -39,6 +41,14 @@ constexpr std::size_t acknowledgement_bytes = 8 + 4, reported_progress_bytes_min
 bool may_overtake(Flow flow, Bytes envelope) {
   return flow != Flow::repair ||
          (envelope.size() > 1 && envelope[1] == static_cast<std::byte>(wire::Kind::repair));
+}
+
+// Last values are a list too: their reader knows no keys in advance, so it would not notice a dropped one.
+bool is_list_page(Bytes envelope) {
+  if (ListRoom::is_page(envelope)) return true;
+  wire::PastGive give;
+  return envelope.size() > 1 && envelope[1] == static_cast<std::byte>(wire::Kind::past_give) &&
+         wire::decode(envelope, give) && (give.flags & wire::past_value) != 0;
 }
 
 constexpr std::size_t frame_bytes_limit = std::size_t{64} << 20;  // 32-bit offsets inside slabs
@@ -232,7 +242,7 @@ Link::Queued Link::queue(Flow flow, Bytes envelope, EventRef body, Time now) {
   ListRoom& lists = list_room_[index(flow)];
   if (lists.bytes() > 0) lists.update(queue.bytes());
   const auto too_much = [&] {
-    if ((flow == Flow::control || flow == Flow::repair) && ListRoom::is_page(envelope))
+    if ((flow == Flow::control || flow == Flow::repair) && is_list_page(envelope))
       return !lists.add_page(size);
     return !queue.has_room(share, size, limits_.queued_bytes_max[index(flow)] + lists.bytes());
   };

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // What waits on a link, who goes first, and what happens when a class is full.
+#include "overlay/wire/codec.hpp"
+#include "overlay/wire/past_messages.hpp"
 #include "tests/link/lab.hpp"
 
 #include <gtest/gtest.h>
@@ -147,6 +149,25 @@ TEST_F(Flows, PeerThatNeverReadsIsBounded) {
     EXPECT_LE(pair.dialler.queued_bytes(static_cast<Flow>(i)), most);
   }
   EXPECT_EQ(pair.dialler.counters().dropped_oldest, 20000 - accepted[2]);
+}
+
+TEST_F(Flows, APageOfLastValuesNeverArrivesWithAHole) {
+  a.limits.queued_bytes_max[static_cast<std::size_t>(Flow::repair)] = 64000;
+  Pair pair{a, b};
+  pair.pump();
+  const auto give = [&](std::uint8_t flags, std::size_t bytes) {
+    Buffer envelope(64);
+    envelope.resize(*wire::encode(wire::PastGive{TopicTag{7}, 1, flags, 0, {}}, envelope));
+    return pair.dialler.queue(Flow::repair, envelope, bytes > 0 ? a.slabs.copy(pattern(bytes)) : EventRef{});
+  };
+
+  std::size_t values = 0;
+  while (values < 1000 && give(wire::past_value, 30000) == Queued::ok) ++values;
+
+  EXPECT_GT(values * 30000, std::size_t{1} << 20) << "a whole page fits";
+  EXPECT_LT(values, 1000U);
+  EXPECT_EQ(give(wire::past_value, 10), Queued::lagging);
+  EXPECT_EQ(give(wire::past_value | wire::past_last, 0), Queued::lagging);
 }
 
 TEST_F(Flows, TinyFramesAreBoundedByWhatTheyCost) {
