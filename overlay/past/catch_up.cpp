@@ -156,9 +156,24 @@ void CatchUp::pull(const LinkInfo& source, StreamTag stream, std::span<const Seq
   fx.count(Counter::pulls_sent);
 }
 
+// The sources take turns, and so do the needs. Without a look at the need, each could meet the same source
+// for ever, and the replica would count as behind because the others have not denied its missing events.
+const LinkInfo* CatchUp::choose_source(Time now, std::span<const LinkInfo* const> linked) const {
+  if (linked.empty()) return nullptr;
+  const auto due = std::ranges::find_if(needs_, [&](const auto& entry) { return entry.second.due <= now; });
+  if (place_ > 0 || due == needs_.end()) return linked.front();
+  const auto lacks = [&need = due->second](const LinkInfo* source) {
+    return need.is_lacked_by(source->peer, need.upto);
+  };
+  if (!lacks(linked.front())) return linked.front();
+  const auto untried = std::ranges::find_if(
+      linked, [&](const LinkInfo* source) { return !lacks(source) && !sources_.is_silent(source->peer); });
+  return untried == linked.end() ? linked.front() : *untried;
+}
+
 void CatchUp::request(Time now, Effects& fx) {
   const std::vector<const LinkInfo*> linked = sources_.linked();
-  const LinkInfo* source = linked.empty() ? nullptr : linked.front();
+  const LinkInfo* source = choose_source(now, linked);
   if (place_ > 1 && (!source || source->id != place_at_)) place_ = 0;
   std::array<std::byte, spans_part_bytes> buffer;
   SpanWriter spans{buffer};

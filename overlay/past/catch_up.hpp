@@ -109,6 +109,7 @@ class CatchUp {
   [[nodiscard]] std::vector<SeqRange> runs_of(StreamTag stream, const Need& need) const;
   [[nodiscard]] bool is_met(StreamTag stream, const Need& need) const;
   bool take_cached(Time now, StreamTag stream, std::span<const SeqRange> runs, Effects& fx);
+  [[nodiscard]] const LinkInfo* choose_source(Time now, std::span<const LinkInfo* const> linked) const;
   void request(Time now, Effects& fx);
   void pull(const LinkInfo& source, StreamTag stream, std::span<const SeqRange> runs, Effects& fx) const;
   void on_expired(Time now, const StreamSpan& span, bool is_floor);

@@ -107,6 +107,34 @@ TEST_F(Inherits, NotWhatNoReplicaCanSupply) {
   EXPECT_TRUE(heir->done());
 }
 
+TEST_F(Inherits, ANewReplicaIsAskedForEachHoleThatTheOthersHaveDenied) {
+  const auto deny_for = [&](int seconds) {
+    for (int second = 0; second < seconds; ++second) {
+      now += std::chrono::seconds{1};
+      catch_up.on_deadline(now, fx);
+      for (std::size_t i = 0; i < fx.sends().size(); ++i) {
+        const LinkId to = fx.sends()[i].link;
+        if (wire::PastRead asked; wire::decode(fx.envelope(fx.sends()[i]), asked)) {
+          ASSERT_TRUE(catch_up.on(now, *links.find(to), {tag, asked.reader, wire::past_last, 0, {}}, {}, fx));
+        }
+      }
+      fx.clear();
+    }
+  };
+  present = wire::ReplicaSet{std::array{peer(1), peer(4)}};
+  for (const auto publisher : {std::uint8_t{8}, std::uint8_t{9}}) {
+    catch_up.want(now, tag_of_stream(publisher), {peer(publisher), Incarnation{1}}, Seq{3});
+    deny_for(333);
+  }
+  ASSERT_EQ(catch_up.progress().missing, 0U);
+
+  present = wire::ReplicaSet{std::array{peer(1), peer(4), peer(5)}};
+  ASSERT_EQ(catch_up.progress().missing, 6U) << "5 may have the events";
+  deny_for(600);
+
+  EXPECT_EQ(catch_up.progress().missing, 0U);
+}
+
 // Planted fault 415 breaks it.
 TEST_F(Inherits, FromOneThatHasItAllWhenTheFormerOnesAreGone) {
   tell(5, 3);  // is no former one, and does not have everything yet
