@@ -76,6 +76,26 @@ void PastTeller::read(ReadWish wish, const KeptStreams& kept, Effects& fx) {
   fx.read(std::move(wish));
 }
 
+PastTeller::Turn PastTeller::withdraw(const ReadWish& wish) {
+  const auto turn = std::ranges::find_if(next_pages_, [&](const NextPage& page) {
+    return page.wish.to == wish.to && page.wish.reader == wish.reader &&
+           page.wish.start.kind == wish.start.kind;
+  });
+  return turn == next_pages_.end() ? turn : next_pages_.erase(turn);
+}
+
+void PastTeller::read_in_turn(const LinkInfo& from, ReadWish wish, Turn turn, const KeptStreams& kept,
+                              Effects& fx) {
+  if (from.id != LinkId{}) wish.page_bytes = context_.config.page_bytes_max;
+  const bool waits = from.repair_backlog > context_.config.page_backlog_max ||
+                     is_link_busy(reading_, from.id) ||
+                     std::ranges::count(next_pages_, from.id,
+                                        [](const NextPage& page) { return page.wish.to; }) >= link_reads_max;
+  if (!waits || next_pages_.size() >= waiting_pages_max) return read(std::move(wish), kept, fx);
+  next_pages_.insert(turn, {std::move(wish)});
+  due_ = Time{};
+}
+
 void PastTeller::on(const LinkInfo& from, const wire::PastAsk& ask, const KeptStreams& kept, Effects& fx) {
   PastStart start{static_cast<PastKind>(ask.what), ask.value, std::string{ask.after}};
   // Without a valid key, the kind stays unknown and the request is dropped.
@@ -93,8 +113,11 @@ void PastTeller::on(const LinkInfo& from, const wire::PastAsk& ask, const KeptSt
     case PastKind::number: return tell(from.id, reader, start, 0, {}, kept, fx);
     case PastKind::beginning: return tell(from.id, reader, start, 1, {}, kept, fx);
     case PastKind::events:
-    case PastKind::time:
-    case PastKind::last: return read(std::move(wish), kept, fx);
+    case PastKind::time: return read(std::move(wish), kept, fx);
+    case PastKind::last: {
+      const auto turn = withdraw(wish);
+      return read_in_turn(from, std::move(wish), turn, kept, fx);
+    }
   }
   fx.drop(DropReason::unknown_kind, context_.tag, from.peer);  // of a later version
 }
@@ -115,24 +138,10 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
   ReadWish wish{from.id,    context_.tag, context_.topic,         ReaderId{read.reader}, {},
                 read.place, {},           std::string{read.where}};
   wish.window = std::min(window, read_window_max);
-  if (from.id != LinkId{}) wish.page_bytes = context_.config.page_bytes_max;
   wish.below_floor = wire::is_catch_up_reader(read.reader) && !context_.read_memory;
-  // A repeated request keeps its place.
-  auto turn = std::ranges::find_if(next_pages_, [&](const NextPage& page) {
-    return page.wish.to == wish.to && page.wish.reader == wish.reader;
-  });
-  if (turn != next_pages_.end()) turn = next_pages_.erase(turn);
-  const auto read_in_turn = [&] {
-    const bool waits =
-        from.repair_backlog > context_.config.page_backlog_max || is_link_busy(reading_, from.id) ||
-        std::ranges::count(next_pages_, from.id, [](const NextPage& page) { return page.wish.to; }) >=
-            link_reads_max;
-    if (!waits || next_pages_.size() >= waiting_pages_max) return this->read(std::move(wish), kept, fx);
-    next_pages_.insert(turn, {std::move(wish)});
-    due_ = Time{};
-  };
+  const auto turn = withdraw(wish);
   if (read.place > 0) {
-    read_in_turn();
+    read_in_turn(from, std::move(wish), turn, kept, fx);
     return true;
   }
   std::vector<StreamSpan> spans, expired, before_start;
@@ -174,7 +183,7 @@ bool PastTeller::on(const LinkInfo& from, const wire::PastRead& read, const Kept
     give(wish, wire::past_last | (wish.ranges.empty() && !has_rest ? absent : unsigned{wire::past_more}), 0,
          expired, {}, fx);
   else
-    read_in_turn();
+    read_in_turn(from, std::move(wish), turn, kept, fx);
   return true;
 }
 

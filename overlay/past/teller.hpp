@@ -68,6 +68,12 @@ class PastTeller {
     ReadWish wish;
     bool is_flushed = false;  // the link's backlog includes the previous page
   };
+  using Turn = std::vector<NextPage>::iterator;
+  // Removes the waiting request that this one repeats, and returns its place in the line.
+  [[nodiscard]] Turn withdraw(const ReadWish& wish);
+  // Reads a page now, or waits at `turn` until its link has room.
+  void read_in_turn(const LinkInfo& from, ReadWish wish, Turn turn, const KeptStreams& kept, Effects& fx);
+
   const Context context_;
   StreamLister lister_{context_.topic};
   std::vector<NextPage> next_pages_;

@@ -91,6 +91,29 @@ TEST_F(Telling, ARequestWaitsUntilItsLinkHasRoomForAPage) {
   EXPECT_EQ(reads, 1U);
 }
 
+TEST_F(Telling, ARequestForLastValuesWaitsForRoomBesideOneForEvents) {
+  std::vector<PastKind> reads;
+  PastTeller counting{
+      {config, self, tag, topic, name, configuration, whole, lost, {}, [&](const ReadWish& wish) {
+         reads.push_back(wish.start.kind);
+         return ReadAnswer{};
+       }}};
+  link(2);
+  LinkInfo& reader = *links.edit(LinkId{2});
+
+  reader.repair_backlog = std::size_t{1} << 20;
+  for (int repeat = 0; repeat < 3; ++repeat) {
+    counting.on(reader, wire::PastAsk{tag, 5, static_cast<std::uint8_t>(PastKind::last), 0, {}}, kept, fx);
+    EXPECT_TRUE(counting.on(reader, wire::PastRead{tag, 5, 1, {}, {}}, kept, fx));
+  }
+  EXPECT_TRUE(reads.empty());
+  reader.repair_backlog = 0;
+  for (int turn = 0; turn < 2; ++turn) counting.on_deadline(now, links, kept, fx);
+
+  ASSERT_EQ(reads.size(), 2U);
+  EXPECT_EQ(std::ranges::count(reads, PastKind::last), 1);
+}
+
 TEST_F(Telling, APageAndTheBacklogBeforeItFitASmallRepairQueue) {
   constexpr std::size_t queue_bytes = std::size_t{64} << 10;
   config.fit_pages_to(queue_bytes);
