@@ -167,7 +167,7 @@ const LinkInfo* CatchUp::choose_source(Time now, std::span<const LinkInfo* const
   };
   if (!lacks(linked.front())) return linked.front();
   const auto untried = std::ranges::find_if(
-      linked, [&](const LinkInfo* source) { return !lacks(source) && !sources_.is_silent(source->peer); });
+      linked, [&](const LinkInfo* source) { return !lacks(source) && !sources_.is_late(source->peer); });
   return untried == linked.end() ? linked.front() : *untried;
 }
 

@@ -37,6 +37,8 @@ class SourceChoice {
   [[nodiscard]] Duration patience(const LinkInfo& source) const {
     return 4 * source.rtt + patience_least * (1 << std::min(record_of(source.peer).silences, 5U));
   }
+  // It has not answered its latest request.
+  [[nodiscard]] bool is_late(const PeerId& source) const { return record_of(source).silences > 0; }
   // It has left several requests in a row unanswered.
   [[nodiscard]] bool is_silent(const PeerId& source) const { return record_of(source).silences > 2; }
 

@@ -121,15 +121,14 @@ TEST_F(Inherits, ANewReplicaIsAskedForEachHoleThatTheOthersHaveDenied) {
       fx.clear();
     }
   };
-  present = wire::ReplicaSet{std::array{peer(1), peer(4)}};
   for (const auto publisher : {std::uint8_t{8}, std::uint8_t{9}}) {
     catch_up.want(now, tag_of_stream(publisher), {peer(publisher), Incarnation{1}}, Seq{3});
     deny_for(333);
   }
   ASSERT_EQ(catch_up.progress().missing, 0U);
 
-  present = wire::ReplicaSet{std::array{peer(1), peer(4), peer(5)}};
-  ASSERT_EQ(catch_up.progress().missing, 6U) << "5 may have the events";
+  present = wire::ReplicaSet{std::array{peer(1), peer(3), peer(4)}};
+  ASSERT_EQ(catch_up.progress().missing, 6U) << "3 may have the events";
   deny_for(600);
 
   EXPECT_EQ(catch_up.progress().missing, 0U);
