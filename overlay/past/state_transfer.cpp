@@ -12,6 +12,7 @@ namespace boato {
 namespace {
 
 constexpr Duration transfer_poll_interval = std::chrono::milliseconds{50};
+constexpr Duration witness_pause_max = std::chrono::seconds{5};
 constexpr std::size_t unmet_targets_polled = 256;
 
 }  // namespace
@@ -57,10 +58,12 @@ Duration StateTransfer::pause(Time now) const {
 void StateTransfer::ask_witnesses(Time now, Effects& fx) {
   if (ask_at_ > now) return;
   ask_at_ = never;
+  // After a lost majority, the wait lasts until an operator recovers the topic. A new link ends the pause.
+  const Duration wait = std::max(pause(now), std::min((now - started_) / 60, witness_pause_max));
   for (const PeerId& peer : witnesses_.to_ask()) {
     const LinkInfo* link = context_.links.find(peer);
     if (!link) continue;
-    ask_at_ = now + pause(now) + link->rtt;
+    ask_at_ = now + wait + link->rtt;
     fx.send(link->id, Flow::control,
             wire::PastAsk{context_.tag,
                           wire::heir_reader,
