@@ -209,6 +209,19 @@ void TotalOrder::follow_others() {
   heard_ = false;
 }
 
+bool TotalOrder::OldLog::includes(const NumberedRun& run) const {
+  if (run.generation == generation) return run.number >= begins;
+  return run.generation == earlier_generation && run.end() <= begins;
+}
+
+void TotalOrder::OldLog::continue_with(std::uint64_t next_generation, const Ring<NumberedRun>& next_runs) {
+  const std::uint64_t end = runs.empty() ? due : runs[runs.size() - 1].end();
+  if (next_runs.empty() || next_runs[0].number < end) return;
+  earlier_generation = std::exchange(generation, next_generation);
+  begins = end;
+  for (std::size_t i = 0; i < next_runs.size(); ++i) place_run(runs, next_runs[i]);
+}
+
 // Too few were left who knew the old one. What went out under an old number does not go out again.
 void TotalOrder::begin_new_log(std::uint64_t generation, Effects& fx) {
   refused_.clear();
@@ -216,6 +229,8 @@ void TotalOrder::begin_new_log(std::uint64_t generation, Effects& fx) {
   if (next_ == 0) return;
   // The notice is repeated if events of the old log have followed it.
   if (generation != notified_generation_ || next_ != notified_at_) notify_renumbered(generation, fx);
+  // The log that ends here may have delivered nothing yet, because it still waited for its start.
+  if (old_) old_->continue_with(generation_, runs);
   OldLog old = old_ ? std::move(*old_) : OldLog{generation_, next_, std::move(runs)};
   begin(1);
   old_ = std::move(old);
@@ -278,8 +293,7 @@ void TotalOrder::on_newest(std::uint64_t generation, std::uint64_t number) {
 
 void TotalOrder::on_run(NumberedRun run, Effects& fx) {
   if (heard_ && run.generation < generation_) {
-    if (old_ && run.generation == old_->generation && old_->runs.size() < config_.runs_max)
-      place_run(old_->runs, run);
+    if (old_ && old_->includes(run) && old_->runs.size() < config_.runs_max) place_run(old_->runs, run);
     return;
   }
   if (heard_ && run.generation > generation_) begin_new_log(run.generation, fx);

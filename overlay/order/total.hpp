@@ -176,6 +176,12 @@ class TotalOrder {
     std::uint64_t due = 0;   // the number that was
     Ring<NumberedRun> runs;  // by number
     unsigned waits = 0;
+    // This log has continued that of `earlier_generation`, whose numbers end below `begins`.
+    std::uint64_t earlier_generation = 0, begins = 0;
+
+    [[nodiscard]] bool includes(const NumberedRun& run) const;
+    // Appends the runs of the next log, unless its numbers overlap those of this one.
+    void continue_with(std::uint64_t next_generation, const Ring<NumberedRun>& next_runs);
   };
   struct ExpectedLog {
     std::uint64_t generation_max = 0;

@@ -319,6 +319,20 @@ TEST(Total, HandsOutTheLastNumbersOfAnOldLogThatComeBehindTheFirstOfTheNew) {
   EXPECT_THAT(lab.take(), ElementsAre("gap 6-6", "7:a7", "8:a8"));
 }
 
+TEST(Total, KeepsTheNumbersOfALogThatEndsBeforeItsStartIsClear) {
+  TotalLab lab;
+  lab.payload(lab.a, 1, 8);
+  lab.number(lab.a, 1, 1, 2);
+  lab.take();
+
+  lab.number(lab.a, 3, 3, 2, 2);
+  lab.number(lab.a, 7, 7, 1, 3);
+  lab.number(lab.a, 5, 5, 2, 2);
+  lab.pass(TotalConfig{}.hole_at_first);
+
+  EXPECT_THAT(lab.take(), ElementsAre("3:a3", "4:a4", "5:a5", "6:a6", "7:a7"));
+}
+
 TEST(Total, DoesNotTakeANewLogForAContinuationAfterLostAnnouncements) {
   for (const bool has_lost : {false, true}) {
     TotalLab lab;
