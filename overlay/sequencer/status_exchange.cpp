@@ -35,6 +35,10 @@ void StatusExchange::on_status(Time now, Slot from, const wire::VoterState& stat
   } else if (status.turn == epoch_.token() && status.holder == wire::no_holder && epoch_.leader() == from) {
     epoch_.forget_leader();  // The leader has resigned.
     timer_.on_progress();
+  } else if (status.turn == epoch_.token() && status.holder == from && epoch_.leader() != from &&
+             epoch_.role() == VoterRole::follower) {
+    // A new voter may have heard of this token before its log had told it which peer has which slot.
+    epoch_.follow(status.turn, status.holder);
   }
   // Two logs of one epoch share their prefix, so the sender's commit position applies to this log too.
   if (status.end > 0 && epoch_.is_log_current()) committer_.commit_to(status.commit);
