@@ -333,6 +333,36 @@ TEST(Total, KeepsTheNumbersOfALogThatEndsBeforeItsStartIsClear) {
   EXPECT_THAT(lab.take(), ElementsAre("3:a3", "4:a4", "5:a5", "6:a6", "7:a7"));
 }
 
+TEST(Total, WaitsForLateNumbersOfTheLogBeforeAShortLivedOne) {
+  TotalLab lab;
+  lab.payload(lab.a, 1, 8);
+  lab.number(lab.a, 1, 1, 2);
+  lab.take();
+
+  lab.number(lab.a, 5, 5, 2, 2);
+  lab.number(lab.a, 7, 7, 1, 3);
+  lab.pass(TotalConfig{}.hole_at_first);
+  lab.number(lab.a, 3, 3, 2, 1);
+  lab.pass(TotalConfig{}.hole_at_first);
+
+  EXPECT_THAT(lab.take(), ElementsAre("3:a3", "4:a4", "5:a5", "6:a6", "7:a7"));
+}
+
+TEST(Total, DoesNotContinueWithALogThatReusesDeliveredNumbers) {
+  TotalLab lab;
+  lab.payload(lab.a, 1, 5);
+  lab.payload(lab.b, 1, 6);
+  lab.number(lab.a, 1, 1, 5);
+  lab.take();
+
+  lab.number(lab.b, 3, 1, 5, 2);
+  lab.number(lab.a, 1, 1, 2, 1);  // a repeat
+  lab.number(lab.b, 8, 6, 1, 3);
+  lab.pass(TotalConfig{}.hole_at_first);
+
+  EXPECT_THAT(lab.take(), ElementsAre("gap 6-7", "8:b6"));
+}
+
 TEST(Total, DoesNotTakeANewLogForAContinuationAfterLostAnnouncements) {
   for (const bool has_lost : {false, true}) {
     TotalLab lab;
