@@ -61,12 +61,13 @@ void stop_awaiting_ended_nodes(const PeerContext& peer, TopicState& topic) {
 }
 
 // Start positions omit the last events of a crashed publisher, which no quorum has stored. Such events may be
-// older than the subscription.
+// older than the subscription, unless it has delivered an earlier one.
 bool follows_uncommitted(TopicState& topic, const LinkTable& links, StreamIndex stream, const StreamKey& key,
                          Seq first) {
   const UniformGate* gate = topic.delivery.gate();
   return gate && !topic.delivery.total() && topic.uses.delivers() &&
-         gate->waits(stream, Seq{first.raw() - 1}) && !publisher_is_present(topic.members(), links, key);
+         gate->waits(stream, std::min(Seq{first.raw() - 1}, next(topic.delivery.start_of(stream)))) &&
+         !publisher_is_present(topic.members(), links, key);
 }
 
 // Only an earlier event of the stream shows that lost ones belong to the subscription. In a total order, the
@@ -135,6 +136,17 @@ void each_run(TopicTag topic, const wire::BatchView& batch, std::span<const SeqR
     RunReader reader{event.payload};
     for (NumberedRun run; reader.next(run);) visit(run);
   }
+}
+
+// Other topics pass each filtered run by itself, with its causes or its numbers.
+bool skips_to_frontier(const TopicState& topic) {
+  return !topic.ordering && topic.contract().order != Order::causal;
+}
+
+void pass_filtered(TopicState& topic, StreamIndex index, Effects& fx) {
+  const Stream& stream = topic.streams[index];
+  if (topic.uses.delivers() && skips_to_frontier(topic))
+    topic.delivery.advance(index, stream.key(), stream.frontier(), fx);
 }
 
 void tell_readers_of_unknown_loss(TopicState& topic, Effects& fx) {
@@ -420,6 +432,9 @@ void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Los
 void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const Puller::Lost> ranges) {
   resume_revived(topic);
   for (const Puller::Lost& lost : ranges) report_gap(now, topic, lost);
+  // A member that has become a replica may have filtered events behind these holes.
+  for (const Puller::Lost& lost : ranges)
+    if (topic.streams[lost.stream].sparse()) pass_filtered(topic, lost.stream, peer_.fx);
   if (!topic.multicast.take_unconfirmed_loss()) return;
   topic.multicast.report_unproven(now, LossCause::publisher_gone, peer_.fx);
   tell_readers_of_unknown_loss(topic, peer_.fx);
@@ -434,15 +449,10 @@ void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
       report_gap(now, topic, {skip.stream, skip.lost, skip.expired, topic.streams[skip.stream].key()});
   if (std::ranges::any_of(skips, &Voucher::Moved::has_unknown_loss))
     tell_readers_of_unknown_loss(topic, peer_.fx);
-  const bool is_ordered = topic.ordering || topic.contract().order == Order::causal;
   const bool has_moved = !skips.empty();
-  if (topic.uses.delivers() && !is_ordered)
-    for (const Voucher::Moved& skip : skips) {
-      const Stream& stream = topic.streams[skip.stream];
-      topic.delivery.advance(skip.stream, stream.key(), stream.frontier(), peer_.fx);
-    }
+  for (const Voucher::Moved& skip : skips) pass_filtered(topic, skip.stream, peer_.fx);
   topic.multicast.clear_moved();
-  if (!is_ordered) return;
+  if (skips_to_frontier(topic)) return;
   const std::vector<FilteredRun> filtered = topic.multicast.take_filtered();
   for (const FilteredRun& run : filtered) {
     for (auto& reader : topic.readers.numbered())
