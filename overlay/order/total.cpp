@@ -214,15 +214,11 @@ bool TotalOrder::OldLog::includes(const NumberedRun& run) const {
   return run.generation == earlier_generation && run.end() <= begins;
 }
 
-bool TotalOrder::OldLog::awaits_runs() const {
-  return runs.empty() || (due < begins && runs[0].number >= begins);
-}
-
 void TotalOrder::OldLog::continue_with(std::uint64_t next_generation, const Ring<NumberedRun>& next_runs) {
   const std::uint64_t end = runs.empty() ? due : std::max(due, runs[runs.size() - 1].end());
-  if (next_runs.empty() || next_runs[0].number < end) return;
+  if (next_runs.empty() || next_runs[0].number != end) return;
   earlier_generation = std::exchange(generation, next_generation);
-  begins = next_runs[0].number;
+  begins = end;
   for (std::size_t i = 0; i < next_runs.size(); ++i) place_run(runs, next_runs[i]);
 }
 
@@ -497,7 +493,7 @@ void TotalOrder::on_deadline(Time now, Effects& fx) {
   if (hole_at_ < now - std::chrono::seconds{1}) hole_at_ = now + config_.hole_at_first;
   if (hole_at_ > now) return;
   // Records of the old log may come from voters that are gone. Only anti-entropy finds those, which is slow.
-  if (old_ && old_->due < runs_.front().number && old_->awaits_runs() && old_->waits < old_log_waits) {
+  if (old_ && old_->due < runs_.front().number && old_->runs.empty() && old_->waits < old_log_waits) {
     ++old_->waits;
     hole_at_ = now + config_.hole_at_first;
     return;

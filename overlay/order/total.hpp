@@ -180,9 +180,7 @@ class TotalOrder {
     std::uint64_t earlier_generation = 0, begins = 0;
 
     [[nodiscard]] bool includes(const NumberedRun& run) const;
-    // Nothing is known yet of the log that has the number `due`.
-    [[nodiscard]] bool awaits_runs() const;
-    // Appends the runs of the next log, unless its numbers overlap those of this one.
+    // Appends the runs of the next log, if they begin exactly where this one ends.
     void continue_with(std::uint64_t next_generation, const Ring<NumberedRun>& next_runs);
   };
   struct ExpectedLog {

@@ -333,19 +333,19 @@ TEST(Total, KeepsTheNumbersOfALogThatEndsBeforeItsStartIsClear) {
   EXPECT_THAT(lab.take(), ElementsAre("3:a3", "4:a4", "5:a5", "6:a6", "7:a7"));
 }
 
-TEST(Total, WaitsForLateNumbersOfTheLogBeforeAShortLivedOne) {
+TEST(Total, ReportsTheNumbersOfAShortLivedLogWhoseStartIsUnknown) {
   TotalLab lab;
-  lab.payload(lab.a, 1, 8);
+  lab.payload(lab.a, 1, 4);
+  lab.payload(lab.b, 1, 7);
   lab.number(lab.a, 1, 1, 2);
   lab.take();
 
-  lab.number(lab.a, 5, 5, 2, 2);
-  lab.number(lab.a, 7, 7, 1, 3);
-  lab.pass(TotalConfig{}.hole_at_first);
+  lab.number(lab.b, 5, 5, 2, 2);  // This log may have begun at 1.
+  lab.number(lab.b, 7, 7, 1, 3);
   lab.number(lab.a, 3, 3, 2, 1);
-  lab.pass(TotalConfig{}.hole_at_first);
+  for (int wait = 0; wait < 2; ++wait) lab.pass(TotalConfig{}.hole_at_first);
 
-  EXPECT_THAT(lab.take(), ElementsAre("3:a3", "4:a4", "5:a5", "6:a6", "7:a7"));
+  EXPECT_THAT(lab.take(), ElementsAre("3:a3", "4:a4", "gap 5-6", "7:b7"));
 }
 
 TEST(Total, DoesNotContinueWithALogThatReusesDeliveredNumbers) {
