@@ -243,6 +243,9 @@ void Multicast::on_deadline(Time now, bool repairs_waiting, Effects& fx, std::ve
     sender_.send_pending(now, fx);
   }
   detector_.skip_lost(now, lost);
+  // A member that has become a replica may have filtered events behind these holes.
+  for (const Puller::Lost& hole : lost)
+    if (context_.streams[hole.stream].sparse()) sparse_.note_moved(hole.stream);
   retransmitter_.on_deadline(now, fx);
   start_requester_.on_deadline(now, fx);
 }

@@ -138,17 +138,6 @@ void each_run(TopicTag topic, const wire::BatchView& batch, std::span<const SeqR
   }
 }
 
-// Other topics pass each filtered run by itself, with its causes or its numbers.
-bool skips_to_frontier(const TopicState& topic) {
-  return !topic.ordering && topic.contract().order != Order::causal;
-}
-
-void pass_filtered(TopicState& topic, StreamIndex index, Effects& fx) {
-  const Stream& stream = topic.streams[index];
-  if (topic.uses.delivers() && skips_to_frontier(topic))
-    topic.delivery.advance(index, stream.key(), stream.frontier(), fx);
-}
-
 void tell_readers_of_unknown_loss(TopicState& topic, Effects& fx) {
   for (auto& reading : topic.readers.plain())
     if (reading->takes()) reading->reader.report_unknown_loss(fx);
@@ -432,9 +421,6 @@ void DeliveryPipeline::report_gap(Time now, TopicState& topic, const Puller::Los
 void DeliveryPipeline::report_lost(Time now, TopicState& topic, std::span<const Puller::Lost> ranges) {
   resume_revived(topic);
   for (const Puller::Lost& lost : ranges) report_gap(now, topic, lost);
-  // A member that has become a replica may have filtered events behind these holes.
-  for (const Puller::Lost& lost : ranges)
-    if (topic.streams[lost.stream].sparse()) pass_filtered(topic, lost.stream, peer_.fx);
   if (!topic.multicast.take_unconfirmed_loss()) return;
   topic.multicast.report_unproven(now, LossCause::publisher_gone, peer_.fx);
   tell_readers_of_unknown_loss(topic, peer_.fx);
@@ -449,10 +435,15 @@ void DeliveryPipeline::apply_skips(Time now, TopicState& topic) {
       report_gap(now, topic, {skip.stream, skip.lost, skip.expired, topic.streams[skip.stream].key()});
   if (std::ranges::any_of(skips, &Voucher::Moved::has_unknown_loss))
     tell_readers_of_unknown_loss(topic, peer_.fx);
+  const bool is_ordered = topic.ordering || topic.contract().order == Order::causal;
   const bool has_moved = !skips.empty();
-  for (const Voucher::Moved& skip : skips) pass_filtered(topic, skip.stream, peer_.fx);
+  if (topic.uses.delivers() && !is_ordered)
+    for (const Voucher::Moved& skip : skips) {
+      const Stream& stream = topic.streams[skip.stream];
+      topic.delivery.advance(skip.stream, stream.key(), stream.frontier(), peer_.fx);
+    }
   topic.multicast.clear_moved();
-  if (skips_to_frontier(topic)) return;
+  if (!is_ordered) return;
   const std::vector<FilteredRun> filtered = topic.multicast.take_filtered();
   for (const FilteredRun& run : filtered) {
     for (auto& reader : topic.readers.numbered())
