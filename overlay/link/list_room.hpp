@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// Extra room in a send queue for the lists of a topic's streams. Such a list is sent at once, and may exceed
-// the queue's limit. Its receiver cannot tell that a page is missing, so no page may follow a refused one.
+// Extra room in a send queue for lists: of a topic's streams, or of its last values. Such a list is sent at
+// once, and may exceed the queue's limit. Its receiver cannot tell that a page is missing, so no page may
+// follow a refused one.
 #pragma once
 
 #include "overlay/base/strong.hpp"

@@ -45,7 +45,8 @@ struct PastConfig {
   // backlog, and leaves room for the batch or stored row that crosses the page's limit.
   std::size_t page_backlog_max = std::size_t{256} << 10;
   std::size_t page_bytes_max = std::size_t{384} << 10;
-  // Lowers both limits for a queue that is smaller than the default one.
+  // Lowers both limits for a queue that is smaller than the default one. A page has at least one byte,
+  // because a read of none would return no batch.
   void fit_pages_to(std::size_t repair_queue_bytes) {
     page_backlog_max = std::min(page_backlog_max, repair_queue_bytes / 4);
     page_bytes_max = std::min(page_bytes_max, repair_queue_bytes / 8 * 3 + 1);

@@ -16,8 +16,8 @@ namespace {
 constexpr std::size_t announcement_bytes_max = std::size_t{16} << 10;
 constexpr std::size_t repeated_runs_max = 64;
 
-// An age limit spares only the announcement that arrived last. That must be the one for the newest batch,
-// which the topic spares too. A follower that has repeated older runs therefore repeats the newest one.
+// An age limit deletes every announcement except the one that arrived last. Readers need that one to find the
+// topic's newest batch, so a follower that has repeated older runs also repeats the newest one.
 bool must_repeat_last_run(const Ordering& o) {
   const auto runs = o.voter()->committed();
   return o.announced_old_runs && !o.announced.resuming() && !runs.empty() && runs.back().count > 0 &&

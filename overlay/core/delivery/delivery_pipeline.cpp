@@ -61,7 +61,7 @@ void stop_awaiting_ended_nodes(const PeerContext& peer, TopicState& topic) {
 }
 
 // Start positions omit the last events of a crashed publisher, which no quorum has stored. Such events may be
-// older than the subscription, unless it has delivered an earlier one.
+// older than the subscription, unless the subscription has delivered an earlier event of the stream.
 bool follows_uncommitted(TopicState& topic, const LinkTable& links, StreamIndex stream, const StreamKey& key,
                          Seq first) {
   const UniformGate* gate = topic.delivery.gate();
