@@ -288,9 +288,9 @@ LogReader::Answer<LastValueSlice> LogReader::last_values(const TopicPath& path,
       LastValueRow value;
       if (!boato::take(last_values_, value)) return lost();
       if (value.key == after) continue;
-      // The caller continues behind the last value, so a slice needs one.
+      // A reader continues behind the last key, so a slice needs one. An empty key asks for the first slice.
       if (!budget.take(slice.batches.empty() ? 0 : slice.batches.back().bytes.size()) &&
-          !values.values.empty())
+          !values.values.empty() && !values.values.back().key.empty())
         break;
       slice.batches.clear();
       if (!take(value.at, *topic, nullptr, 0, slice, why)) return why;

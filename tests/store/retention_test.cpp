@@ -267,6 +267,22 @@ TEST(LastValue, OfATopicWithoutKeysIsAllThatOutlivesTheAge) {
   EXPECT_THAT(last_values(lab), ElementsAre(std::pair{"", Piece{1, 5, 1}}));
 }
 
+TEST(LastValue, WithoutAKeyDoesNotEndASliceThatOthersFollow) {
+  Lab lab;
+  lab.start({.age = seconds{10}, .evicts_newest = true});
+  ASSERT_TRUE(
+      lab.keep(keyed(lab, {1, 1, 1}, {{0, "a"}}), keyed(lab, {1, 2, 1}, {{0, "b"}}), lab.append({1, 3, 1})));
+  lab.now += seconds{60};
+  ASSERT_TRUE(lab.keep());
+
+  const auto slice = lab.reader().last_values(test_path, std::nullopt, {.bytes_max = 1});
+  ASSERT_TRUE(slice);
+  ASSERT_EQ(slice->values.size(), 2U);
+  EXPECT_EQ(slice->values[0].key, "");
+  EXPECT_EQ(slice->values[1].key, "a");
+  EXPECT_FALSE(slice->end);
+}
+
 TEST(Replay, FromATimeIsTheSuffixFromWhereItWasFirstReached) {
   Lab lab;
   lab.start();
