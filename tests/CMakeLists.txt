@@ -163,7 +163,7 @@ if(BOATO_BUILD_TESTS)
     queue/rules_test.cpp
   )
 
-  boato_test(sim
+  boato_test(sim SHORT
     sim/baselines_test.cpp
     sim/crew_test.cpp
     sim/engine_queue_test.cpp

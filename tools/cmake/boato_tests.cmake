@@ -46,8 +46,11 @@ function(boato_test room)
   if(arg_SHORT AND "tests" IN_LIST BOATO_UNOPTIMISED)
     target_compile_options(${target} PRIVATE -O0)
     set(shared_pch boato_short_test_pch)
-    # The linker keeps the first copy of an inline function, and the library's copy is optimised.
+    # The linker keeps the first copy of an inline function, and the libraries' copies are optimised.
     target_link_options(${target} PRIVATE $<TARGET_FILE:boato>)
+    if("boato_sim" IN_LIST arg_LINK)
+      target_link_options(${target} PRIVATE $<TARGET_FILE:boato_sim>)
+    endif()
   endif()
   if(arg_LAB AND BOATO_UNITY_SMALL)
     boato_precompile(${target} <gmock/gmock.h> ${arg_LAB})
