@@ -29,8 +29,9 @@ if(PROJECT_IS_TOP_LEVEL)
   mark_as_advanced(BOATO_CCACHE)
   if(BOATO_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     # One checkout finds what another has compiled. Precompiled headers are cached only when ccache need not look at
-    # their macros and dates.
+    # their macros and dates. A heap of huge pages makes the compiler faster on large units.
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+      GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${BOATO_CCACHE})
   endif()
 endif()
@@ -82,6 +83,8 @@ if(BOATO_QUICK_SANITIZE)
   # ccache knows the list only under the flag's older name. The relative path lets checkouts share cache entries.
   file(RELATIVE_PATH ignorelist ${CMAKE_BINARY_DIR} ${CMAKE_CURRENT_LIST_DIR}/sanitizer-ignorelist.txt)
   add_compile_options(-fsanitize-blacklist=${ignorelist})
+  # The line tables are an option, not part of the preset's flags, so that a target without sanitizers can drop them.
+  add_compile_options(-g1)
   if(BOATO_SANITIZE MATCHES "address")
     # GCC 12 does not detect use after return by default either.
     add_compile_options(-fsanitize-address-use-after-return=never)
