@@ -51,6 +51,11 @@ class Workers(QueueTest):
         def worker(queue, following):
             return Worker(self, dice.choice(hosts), queue, "--next", following, "--at-once", "4", "--work", "0.002")
 
+        # The random kills may all come between two orders. This worker dies with an order for certain.
+        holder = Worker(self, hosts[0], "s1", "--hold-after", "0")
+        holder.need(lambda: holder.said("got"), "an order")
+        holder.kill()
+
         stages = [("s1", "s2")] * 2 + [("s2", "done")] * 3
         workers = [worker(*stage) for stage in stages]
         for _ in range(10):
