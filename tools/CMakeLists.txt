@@ -221,13 +221,13 @@ if(sim_sources)
   boato_unit(boato_sim tools_sim_campaign sim/engine/full_transport.cpp)
   boato_unit(boato_sim tools_sim_json sim/whatif/forecast.cpp sim/whatif/survey.cpp)
   boato_join_units(boato_sim tools_sim_world tools_sim_checkers tools_sim_runner)
-  # A precompiled header belongs to one build folder, so the objects that use it could not be shared.
+  # The presets test and sanitize share this library's objects through ccache. They must therefore give it the same
+  # options, and no precompiled header, which belongs to one build folder.
   if(NOT BOATO_UNITY_LARGE)
     boato_precompile(boato_sim)
   endif()
   boato_precompile_parts(boato_sim tools/sim/engine/transport.hpp)
   # The simulator computes much. Its tests need sanitizers in the core, but not in the simulator itself.
-  # So the presets test and sanitize give it the same options, and the second finds the first's objects in ccache.
   if(BOATO_QUICK_SANITIZE)
     get_target_property(options boato_sim COMPILE_OPTIONS)
     list(FILTER options EXCLUDE REGEX "^(-f(no-)?sanitize.*|-fno-omit-frame-pointer|-g1)$")

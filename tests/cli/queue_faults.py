@@ -51,9 +51,9 @@ class Workers(QueueTest):
         def worker(queue, following):
             return Worker(self, dice.choice(hosts), queue, "--next", following, "--at-once", "4", "--work", "0.002")
 
-        # The random kills may all come between two orders. This worker dies with an order for certain.
-        holder = Worker(self, hosts[0], "s1", "--hold-after", "0")
-        holder.need(lambda: holder.said("got"), "an order")
+        # The random kills may all come between two orders. This worker passes some on, and dies while it holds others.
+        holder = Worker(self, hosts[0], "s1", "--next", "s2", "--at-once", "4", "--hold-after", "20")
+        holder.need(lambda: len(holder.said("got")) > 20, "an order that it holds")
         holder.kill()
 
         stages = [("s1", "s2")] * 2 + [("s2", "done")] * 3

@@ -181,15 +181,15 @@ class Restores(Backups):
             a.run("pub", topic, "--lines", "-k", "hot", "-W", "60s", stdin=as_lines(range(5000))).ok()
             a.run("pub", topic, "last", "-k", "hot", *(("--keep-from", "5002") if topic == "log" else ())).ok()
 
-        def has_shrunk(topic):
+        def try_to_shrink(topic):
             count = len(stored(a, topic, "--from", "1"))
-            # A few outdated events start no compaction here, but the restored topic would delete them at once.
+            # The restored topic deletes outdated events at once. Here, a compaction needs 16 new events to start.
             if topic == "keys" and 2 < count < 20:
                 a.run("pub", topic, "--lines", "-k", "hot", stdin=as_lines(["last"] * 20)).ok()
             return count <= (2 if topic == "keys" else 1)
 
         for topic in kinds:
-            until(lambda: has_shrunk(topic), f"{topic} has shrunk")
+            until(lambda: try_to_shrink(topic), f"{topic} has shrunk")
         a.run("sub", "keys", "--durable", "d", "--from", "beginning", "-C", "1").ok()
         before = {topic: content(stored(a, topic, "--from", "1")) for topic in kinds}
 

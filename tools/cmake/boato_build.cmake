@@ -29,7 +29,7 @@ if(PROJECT_IS_TOP_LEVEL)
   mark_as_advanced(BOATO_CCACHE)
   if(BOATO_CCACHE AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
     # One checkout finds what another has compiled. Precompiled headers are cached only when ccache need not look at
-    # their macros and dates. A heap of huge pages makes the compiler faster on large units.
+    # their macros and dates. The compiler is faster on large units if its heap grows in large steps of huge pages.
     set(CMAKE_CXX_COMPILER_LAUNCHER ${CMAKE_COMMAND} -E env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
       GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864
       CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime ${BOATO_CCACHE})
