@@ -37,7 +37,7 @@ class Disturber:
     def __init__(self, peer: boato.Peer) -> None:
         self.random, self.topic = random.Random(SEED), peer.topic(f"{NAME}/notes", order="total")
         self.task: asyncio.Task[None] | None = None
-        self.interrupts = self.notes = 0
+        self.interrupts = self.interrupts_in_a_row = self.notes = 0
         self.is_attempting = False
         # A sanitizer's lock may be held at the fork.
         self.forks_left = 0 if os.environ.get("LD_PRELOAD") else 12
@@ -46,7 +46,9 @@ class Disturber:
         self.arm()
 
     def arm(self) -> None:
-        signal.setitimer(signal.ITIMER_REAL, self.random.choice((0.0002, 0.001, 0.005)) * (0.1 + self.random.random()))
+        """Pauses grow while no call completes, because get() of a queue needs a round trip without a signal."""
+        pause = self.random.choice((0.0002, 0.001, 0.005)) * (0.1 + self.random.random())
+        signal.setitimer(signal.ITIMER_REAL, pause * max(1, self.interrupts_in_a_row / 20))
 
     def on_signal(self, _: int, frame: FrameType | None) -> None:
         if any(each.f_code is self.on_signal.__code__ for each, _ in traceback.walk_stack(frame)):
@@ -80,9 +82,12 @@ class Disturber:
         try:
             self.is_attempting = True
             result = call(*arguments)
-            return await result if inspect.isawaitable(result) else result
+            result = await result if inspect.isawaitable(result) else result
+            self.interrupts_in_a_row = 0
+            return result
         except (Interrupt, asyncio.CancelledError):
             self.interrupts += 1
+            self.interrupts_in_a_row += 1
             return INTERRUPTED
         finally:
             self.is_attempting = False
