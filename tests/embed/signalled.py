@@ -46,7 +46,11 @@ class Disturber:
         self.arm()
 
     def arm(self) -> None:
-        """Pauses grow while no call completes, because get() of a queue needs a round trip without a signal."""
+        """Schedules the next signal.
+
+        A queue's get() completes only if a round trip to the node fits between two signals. The pause therefore grows
+        after 20 interrupted calls in a row, so that the program also finishes on a slow machine.
+        """
         pause = self.random.choice((0.0002, 0.001, 0.005)) * (0.1 + self.random.random())
         signal.setitimer(signal.ITIMER_REAL, pause * max(1, self.interrupts_in_a_row / 20))
 
@@ -81,8 +85,7 @@ class Disturber:
     async def attempt(self, call: Callable[..., Any], *arguments: Any) -> Any:
         try:
             self.is_attempting = True
-            result = call(*arguments)
-            result = await result if inspect.isawaitable(result) else result
+            result = await done(call(*arguments))
             self.interrupts_in_a_row = 0
             return result
         except (Interrupt, asyncio.CancelledError):
