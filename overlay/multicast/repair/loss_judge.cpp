@@ -233,6 +233,16 @@ bool LossJudge::may_know_publisher(const Inquiry& inquiry, const PeerId& replica
          (answer != inquiry.answers.end() && answer->second.unanswered > unanswered_requests_max);
 }
 
+// A tag does not name its publisher, which may be a silent member in a later incarnation, or be known only to
+// one. A member that returns is still asked, because its return alone says nothing about the events.
+std::vector<PeerId> LossJudge::possible_publishers(Inquiry& inquiry) const {
+  std::ranges::copy(holders_.silent_members(), std::inserter(inquiry.silent, inquiry.silent.end()));
+  std::erase_if(inquiry.silent, [&](const PeerId& member) {
+    return !holders_.entry_of(member) || holders_.has_ended(member) || inquiry.has_abstained(member);
+  });
+  return {inquiry.silent.begin(), inquiry.silent.end()};
+}
+
 std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const {
   // A replica that skips events acknowledges them, so no time replaces the denial of their publisher.
   const bool has_expired = now - inquiry.since >= holders_.horizon() &&
@@ -260,6 +270,9 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
+    if (!is_committed && !has_expired && !*inquiry.publisher && inquiry.subject.kind == Kind::holes)
+      for (const PeerId& member : possible_publishers(inquiry))
+        if (!context_.replicas->has(member)) peers.push_back(member);
     // A leader still sends its announcements to replicas whose disks are full.
     if (context_.to_all && context_.on_disk && inquiry.subject.kind == Kind::stored)
       if (const auto leader = holders_.publisher_of(inquiry.subject.stream);

@@ -108,6 +108,7 @@ class LossJudge {
     Duration unasked{};     // No caller has asked for so long while this process ran.
     std::optional<std::optional<StreamKey>> publisher{};  // The result of the lookup, if one has run.
     std::map<PeerId, Answer> answers{};
+    std::set<PeerId> silent{};  // These members have been unreachable while the publisher was unknown.
 
     [[nodiscard]] bool has_abstained(const PeerId& peer) const {
       const auto answer = answers.find(peer);
@@ -125,6 +126,7 @@ class LossJudge {
   // The missing events above `after`, as far as one request can name them.
   [[nodiscard]] HaveEntry missing(const Inquiry& inquiry, Seq after) const;
   [[nodiscard]] std::vector<PeerId> required_peers(Time now, Inquiry& inquiry) const;
+  [[nodiscard]] std::vector<PeerId> possible_publishers(Inquiry& inquiry) const;
   [[nodiscard]] bool may_know_publisher(const Inquiry& inquiry, const PeerId& replica) const;
   [[nodiscard]] bool awaits_unknown_publisher(Time now, StreamTag stream, Seq last) const;
   [[nodiscard]] Seq denied_by_disks(const Inquiry& inquiry) const;
