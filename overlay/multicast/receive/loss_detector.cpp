@@ -140,13 +140,17 @@ void LossDetector::on_known_stream(Time now, const LinkInfo& from, StreamIndex i
 }
 
 bool LossDetector::on_unknown_stream(const LinkInfo& from, StreamTag tag, Seq highest) {
-  if (!repairs_claims(context_, participation_) || highest == Seq{} || !context_.streams.hear(tag, highest))
+  if (!repairs_claims(context_, participation_) || highest == Seq{}) return false;
+  const bool is_believed = is_replica(from.peer) || from.is_parent ||
+                           tag == stream_tag_in(context_, {from.peer, from.incarnation});
+  // During another search, the repeated claim counts as a witness again.
+  if (!is_believed && !context_.streams.find_heard(tag) &&
+      puller_.unconfirmed().repeats(tag, from.peer, highest))
     return false;
+  if (!context_.streams.hear(tag, highest)) return false;
   Hearsay& hearsay = context_.streams.find_heard(tag)->hearsay;
   hearsay.claim(ring_place(from.peer), highest);
-  if (is_replica(from.peer) || from.is_parent ||
-      tag == stream_tag_in(context_, {from.peer, from.incarnation}))
-    hearsay.prove(highest);
+  if (is_believed) hearsay.prove(highest);
   return true;
 }
 

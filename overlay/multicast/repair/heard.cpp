@@ -107,7 +107,7 @@ void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::ve
     const Seq upto = verdict.expired ? verdict.upto : std::min(verdict.upto, known);
     if (upto < verdict.upto) {
       fx.drop(DropReason::unconfirmed, context_.tag, {}, heard.upto.raw() - upto.raw());
-      unconfirmed_.add(tag, heard.upto, fx);
+      unconfirmed_.add(tag, heard.upto, heard.hearsay, fx);
     }
     if (upto == Seq{}) continue;
     if (const auto index = streams.start_at(now, tag, Seq{})) {

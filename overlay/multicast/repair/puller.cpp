@@ -66,9 +66,7 @@ void Puller::wanted(Time now, StreamIndex stream, Seq upto, LinkId from) {
 }
 
 void Puller::claimed(Time now, StreamIndex stream, Seq upto, const LinkInfo& from) {
-  if (const auto at = dismissed_.find(stream);
-      at != dismissed_.end() && at->second.repeats(ring_place(from.peer), upto))
-    return;
+  if (unconfirmed_.repeats(context_.streams[stream].tag(), from.peer, upto)) return;
   if (Hole* hole = extend(now, stream, upto, from.id)) hole->hearsay.claim(ring_place(from.peer), upto);
 }
 
@@ -137,7 +135,6 @@ void Puller::on_expired(Time now, StreamIndex stream, Seq floor) {
 }
 
 void Puller::forget(StreamIndex stream) {
-  dismissed_.erase(stream);
   std::erase_if(holes_, [&](const Hole& h) { return h.stream == stream; });
 }
 
@@ -283,7 +280,7 @@ bool Puller::give_up(Time now, Hole& hole, const WarmLinks& warm, Effects& fx, s
     verdict = judge_.judge_holes(now, s.tag(), std::min(hole.target, plausible));
     if (verdict.upto > known && !verdict.expired) {
       fx.drop(DropReason::unconfirmed, context_.tag, s.key().publisher, hole.target.raw() - known.raw());
-      if (unconfirmed_.add(s.tag(), hole.target, fx)) dismissed_[hole.stream] = hole.hearsay;
+      unconfirmed_.add(s.tag(), hole.target, hole.hearsay, fx);
       verdict.upto = hole.target = known;
       hole.snapshot = std::min(hole.snapshot, known);
     }

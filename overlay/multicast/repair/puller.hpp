@@ -16,7 +16,6 @@
 
 #include <algorithm>
 #include <functional>
-#include <map>
 #include <span>
 #include <vector>
 
@@ -119,9 +118,6 @@ class Puller {
   Bulk bulk_;
   LeftToReplica left_to_replica_;
   std::vector<Hole> holes_;
-  std::map<StreamIndex, Hearsay>
-      dismissed_;  // claims about ended streams that have led to a gap with a period
-
   UnconfirmedLosses unconfirmed_{context_};
   std::vector<LinkId> candidates_;
   std::vector<LinkId> speakers_;  // who spoke of streams that no batch has named yet

@@ -6,23 +6,31 @@
 #include "overlay/multicast/repair/retirement.hpp"
 #include "overlay/wire/event_messages.hpp"
 
+#include <algorithm>
+
 namespace boato {
 
-bool UnconfirmedLosses::add(StreamTag stream, Seq upto, Effects& fx) {
+void UnconfirmedLosses::add(StreamTag stream, Seq upto, const Hearsay& claims, Effects& fx) {
   constexpr std::size_t losses_max = 4096;
   if (const auto key = PossibleHolders{context_}.publisher_of(stream);
       key && publisher_is_present(context_.roster, context_.links, *key))
-    return false;
-  if (context_.to_all || has(stream, upto)) return true;
-  is_unreported_ = true;
+    return;
+  const bool is_news = !context_.to_all && !has(stream, upto);
+  is_unreported_ |= is_news;
   // A rumour that is not remembered would circulate for ever.
-  if (losses_.size() >= losses_max && !losses_.contains(stream)) return true;
-  losses_[stream] = upto;
+  if (losses_.size() >= losses_max && !losses_.contains(stream)) return;
+  Loss& loss = losses_[stream];
+  loss = {std::max(loss.upto, upto), claims};
+  if (!is_news) return;
   const SingleHaveEntry entry{stream, upto, {}};
   for (const LinkInfo& link : context_.links.all())
     if (context_.roster.find(link.peer))
       fx.send(link.id, Flow::control, wire::Rumour{context_.tag, {}, entry.bytes()});
-  return true;
+}
+
+bool UnconfirmedLosses::repeats(StreamTag stream, const PeerId& member, Seq upto) const {
+  const auto at = losses_.find(stream);
+  return at != losses_.end() && at->second.claims.repeats(ring_place(member), upto);
 }
 
 }  // namespace boato
