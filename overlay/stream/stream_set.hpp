@@ -15,6 +15,7 @@
 #include "overlay/stream/hearsay.hpp"
 #include "overlay/stream/retired_streams.hpp"
 #include "overlay/stream/stream.hpp"
+#include "overlay/wire/fields.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -93,7 +94,8 @@ class StreamSet {
     Time again{};         // for whoever asks: not before then, ...
     Duration in_vain{0};  // ... which makes so long in all
     Hearsay hearsay{};
-    bool is_retired = false;  // This peer may have delivered its events before, and refuses them.
+    wire::List<PeerId, 2> claimants{};  // The first members that have claimed its events.
+    bool is_retired = false;            // This peer may have delivered its events before, and refuses them.
   };
   [[nodiscard]] std::span<const Heard> heard() const { return heard_; }  // by rising tag
   [[nodiscard]] Heard* find_heard(StreamTag tag);

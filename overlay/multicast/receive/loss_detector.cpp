@@ -5,6 +5,7 @@
 #include "overlay/multicast/repair/loss_judge.hpp"
 #include "overlay/multicast/repair/retirement.hpp"
 
+#include <algorithm>
 #include <vector>
 
 namespace boato {
@@ -143,14 +144,18 @@ bool LossDetector::on_unknown_stream(const LinkInfo& from, StreamTag tag, Seq hi
   if (!repairs_claims(context_, participation_) || highest == Seq{}) return false;
   const bool is_believed = is_replica(from.peer) || from.is_parent ||
                            tag == stream_tag_in(context_, {from.peer, from.incarnation});
-  // During another search, the repeated claim counts as a witness again.
+  // A repeated claim starts no search, but can confirm the claim of a second member.
   if (!is_believed && !context_.streams.find_heard(tag) &&
       puller_.unconfirmed().repeats(tag, from.peer, highest))
     return false;
   if (!context_.streams.hear(tag, highest)) return false;
-  Hearsay& hearsay = context_.streams.find_heard(tag)->hearsay;
-  hearsay.claim(ring_place(from.peer), highest);
-  if (is_believed) hearsay.prove(highest);
+  StreamSet::Heard& heard = *context_.streams.find_heard(tag);
+  heard.hearsay.claim(ring_place(from.peer), highest);
+  if (is_believed) heard.hearsay.prove(highest);
+  // A leaf holds no events for others, and a leaf's next parent answers in place of this one.
+  if (!from.is_parent && !from.leads_to_leaf() && !heard.claimants.full() &&
+      std::ranges::count(heard.claimants.span(), from.peer) == 0)
+    heard.claimants.push_back(from.peer);
   return true;
 }
 

@@ -100,8 +100,8 @@ void Puller::give_up_heard(Time now, const WarmLinks& warm, Effects& fx, std::ve
       streams.take_heard(tag);
       continue;
     }
-    const auto verdict =
-        heard.is_retired ? LossJudge::Verdict{known} : judge_.judge_holes(now, tag, plausible);
+    const auto verdict = heard.is_retired ? LossJudge::Verdict{known}
+                                          : judge_.judge_holes(now, tag, plausible, heard.claimants.span());
     if (verdict.upto == Seq{}) continue;
     streams.take_heard(tag);
     const Seq upto = verdict.expired ? verdict.upto : std::min(verdict.upto, known);

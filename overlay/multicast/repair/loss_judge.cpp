@@ -47,7 +47,8 @@ LossJudge::Inquiry* LossJudge::open(Time now, const Subject& subject, Seq upto) 
   return &at->second;
 }
 
-LossJudge::Verdict LossJudge::judge_holes(Time now, StreamTag stream, Seq upto) {
+LossJudge::Verdict LossJudge::judge_holes(Time now, StreamTag stream, Seq upto,
+                                          std::span<const PeerId> claimants) {
   const auto index = context_.streams.find(stream);
   const Seq frontier = index ? context_.streams[*index].frontier() : Seq{};
   Inquiry* inquiry = open(now, {stream}, upto);
@@ -55,6 +56,7 @@ LossJudge::Verdict LossJudge::judge_holes(Time now, StreamTag stream, Seq upto) 
   if (inquiry->upto <= frontier)
     *inquiry = {
         .subject = {stream}, .upto = upto, .since = now, .progress_at = now, .evicted = inquiry->evicted};
+  inquiry->claimants.assign(claimants.begin(), claimants.end());
   if (context_.replicas && inquiry->evicted > frontier) return {std::min(inquiry->evicted, upto), true};
   // The publisher's eviction also covers the holes that have appeared since the inquiry began.
   inquiry->upto = std::max(inquiry->upto, std::min(inquiry->evicted, upto));
@@ -233,16 +235,6 @@ bool LossJudge::may_know_publisher(const Inquiry& inquiry, const PeerId& replica
          (answer != inquiry.answers.end() && answer->second.unanswered > unanswered_requests_max);
 }
 
-// A tag does not name its publisher, which may be a silent member in a later incarnation, or be known only to
-// one. A member that returns is still asked, because its return alone says nothing about the events.
-std::vector<PeerId> LossJudge::possible_publishers(Inquiry& inquiry) const {
-  std::ranges::copy(holders_.silent_members(), std::inserter(inquiry.silent, inquiry.silent.end()));
-  std::erase_if(inquiry.silent, [&](const PeerId& member) {
-    return !holders_.entry_of(member) || holders_.has_ended(member) || inquiry.has_abstained(member);
-  });
-  return {inquiry.silent.begin(), inquiry.silent.end()};
-}
-
 std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const {
   // A replica that skips events acknowledges them, so no time replaces the denial of their publisher.
   const bool has_expired = now - inquiry.since >= holders_.horizon() &&
@@ -270,9 +262,6 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
-    if (!is_committed && !has_expired && !*inquiry.publisher && inquiry.subject.kind == Kind::holes)
-      for (const PeerId& member : possible_publishers(inquiry))
-        if (!context_.replicas->has(member)) peers.push_back(member);
     // A leader still sends its announcements to replicas whose disks are full.
     if (context_.to_all && context_.on_disk && inquiry.subject.kind == Kind::stored)
       if (const auto leader = holders_.publisher_of(inquiry.subject.stream);
@@ -290,6 +279,12 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
     if (is_unknown && inquiry.subject.kind == Kind::stored)
       std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
                            [&](const PeerId& replica) { return may_know_publisher(inquiry, replica); });
+    // The publisher may have started behind a partition, so that only these members know it.
+    if (!is_committed && !has_expired)
+      for (const PeerId& member : inquiry.claimants)
+        if (holders_.entry_of(member) && !holders_.has_ended(member) && !inquiry.has_abstained(member) &&
+            std::ranges::count(peers, member) == 0)
+          peers.push_back(member);
   }
   const bool is_evicted = inquiry.first <= inquiry.evicted || BOATO_MUTANT(212);
   std::erase_if(peers, [&](const PeerId& peer) {

@@ -6,6 +6,7 @@
 //   without replicas     every member that has not ended
 //   replicas in memory   every replica that has not ended, and the publisher
 //   replicas on disk     intact replicas that intersect every quorum, and the publisher
+// If no event of a stream has arrived, the members that have claimed its events must deny them too.
 // The retention replaces the denial of an unreachable peer. A replica and a history reader always need the
 // denials of the disks. All peers must deny twice, because an event can move from a peer that is asked later
 // to one that was asked earlier.
@@ -21,6 +22,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 namespace boato {
@@ -44,7 +46,9 @@ class LossJudge {
   // --- Questions.
 
   // About the holes of a stream. The caller must skip the lost events.
-  [[nodiscard]] Verdict judge_holes(Time now, StreamTag stream, Seq upto);
+  // `claimants` have said that they have events of a stream that this peer knows only by its tag.
+  [[nodiscard]] Verdict judge_holes(Time now, StreamTag stream, Seq upto,
+                                    std::span<const PeerId> claimants = {});
   // About a cause, and the missing events before it. The cause may be forged.
   [[nodiscard]] bool is_cause_lost(Time now, StreamTag stream, Seq cause);
   // About events that this peer wants from the replicas, whether or not it has received them before.
@@ -108,7 +112,7 @@ class LossJudge {
     Duration unasked{};     // No caller has asked for so long while this process ran.
     std::optional<std::optional<StreamKey>> publisher{};  // The result of the lookup, if one has run.
     std::map<PeerId, Answer> answers{};
-    std::set<PeerId> silent{};  // These members have been unreachable while the publisher was unknown.
+    std::vector<PeerId> claimants{};
 
     [[nodiscard]] bool has_abstained(const PeerId& peer) const {
       const auto answer = answers.find(peer);
@@ -126,7 +130,6 @@ class LossJudge {
   // The missing events above `after`, as far as one request can name them.
   [[nodiscard]] HaveEntry missing(const Inquiry& inquiry, Seq after) const;
   [[nodiscard]] std::vector<PeerId> required_peers(Time now, Inquiry& inquiry) const;
-  [[nodiscard]] std::vector<PeerId> possible_publishers(Inquiry& inquiry) const;
   [[nodiscard]] bool may_know_publisher(const Inquiry& inquiry, const PeerId& replica) const;
   [[nodiscard]] bool awaits_unknown_publisher(Time now, StreamTag stream, Seq last) const;
   [[nodiscard]] Seq denied_by_disks(const Inquiry& inquiry) const;

@@ -5,7 +5,6 @@
 #include "overlay/multicast/repair/retirement.hpp"
 
 #include <algorithm>
-#include <iterator>
 
 namespace boato {
 
@@ -23,15 +22,9 @@ bool PossibleHolders::may_retain(const PeerId& peer, Duration age) const {
 std::vector<PeerId> PossibleHolders::members() const {
   std::vector<PeerId> peers;
   for (const RingMember& member : context_.roster.routers()) peers.push_back(member.record->id);
-  std::ranges::copy(silent_members(), std::back_inserter(peers));
-  std::erase(peers, context_.self.id);
-  return peers;
-}
-
-std::vector<PeerId> PossibleHolders::silent_members() const {
-  std::vector<PeerId> peers;
   for (const Gone& gone : context_.roster.gone())
     if (!context_.roster.is_leaf(*gone.last) && !has_ended(gone.last->id)) peers.push_back(gone.last->id);
+  std::erase(peers, context_.self.id);
   return peers;
 }
 

@@ -22,8 +22,6 @@ class PossibleHolders {
   [[nodiscard]] bool may_retain(const PeerId& peer, Duration age) const;
   // The other members, and the removed ones that may still run.
   [[nodiscard]] std::vector<PeerId> members() const;
-  // Only the removed members that may still run.
-  [[nodiscard]] std::vector<PeerId> silent_members() const;
   // The publisher of a stream, if the stream set or the roster knows it.
   [[nodiscard]] std::optional<StreamKey> publisher_of(StreamTag stream) const;
   [[nodiscard]] bool may_run(const StreamKey& process) const;

@@ -17,6 +17,9 @@ void UnconfirmedLosses::add(StreamTag stream, Seq upto, const Hearsay& claims, E
     return;
   const bool is_news = !context_.to_all && !has(stream, upto);
   is_unreported_ |= is_news;
+  // The stream set limits the streams that this peer knows, so those take precedence over mere tags.
+  if (losses_.size() >= losses_max && context_.streams.find(stream))
+    std::erase_if(losses_, [&](const auto& loss) { return !context_.streams.find(loss.first); });
   // A rumour that is not remembered would circulate for ever.
   if (losses_.size() >= losses_max && !losses_.contains(stream)) return;
   Loss& loss = losses_[stream];
