@@ -263,7 +263,7 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
     // A leader still sends its announcements to replicas whose disks are full.
-    if (context_.to_all && context_.on_disk && inquiry.subject.kind == Kind::stored)
+    if (context_.to_all && context_.on_disk && is_committed)
       if (const auto leader = holders_.publisher_of(inquiry.subject.stream);
           leader && context_.links.find(leader->publisher) && holders_.may_run(*leader))
         peers.push_back(leader->publisher);
