@@ -23,11 +23,13 @@ void send_entry(const MulticastContext& context, const MemberRecord& entry, cons
   fx.send(to.id, flow, loose_page(context.tag), context.slabs.copy(entry.statement()));
 }
 
-// The requester must wait for a silent publisher, but may have joined since then or been cut off. It lists
-// the publisher as a member until its own probes fail, so the entry is sent only if events are missing.
+// The requester must wait for a silent publisher, but does not know of it if it has joined since then or was
+// cut off. In a disk topic without voters, the replicas wait in place of the other members.
 void introduce_silent_publisher(const MulticastContext& context, const PossibleHolders& holders,
                                 const Stream& stream, const LinkInfo& to, Effects& fx) {
-  if (context.to_all || to.leads_to_leaf() || !stream.named()) return;
+  const bool waits = context.replicas && context.on_disk && !context.decided ? context.replicas->has(to.peer)
+                                                                             : !to.leads_to_leaf();
+  if (!waits || context.to_all || !stream.named()) return;
   if (const Gone* gone = context.roster.find_gone(stream.key().publisher);
       gone && holders.may_run(stream.key()))
     send_entry(context, *gone->last, to, Flow::repair, fx);
@@ -120,8 +122,8 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
       not_cached(entry.tag, entry.upto, entry.runs.span());
       continue;
     }
+    introduce_silent_publisher(context_, judge_.holders(), context_.streams[*stream], from, fx);
     std::uint64_t requested = 0;
-    bool lacks_events = false;
     for (const SeqRange& run : entry.runs) {
       requested += run.count();
       // No honest peer requests so many events at once.
@@ -129,14 +131,11 @@ void PullServer::on(Time now, const LinkInfo& from, const wire::Pull& pull, Effe
         fx.drop(DropReason::put_off, context_.tag, from.peer);
         break;
       }
-      const auto head = requested == run.count() ? absent_head(context_, *stream, run) : std::nullopt;
-      if (head) not_cached(entry.tag, seq_before(run.first), std::span{&*head, 1});
-      const bool is_cached = answer_from_cache(*stream, run, answer, fx);
-      if (!is_cached) not_cached(entry.tag, seq_before(run.first), std::span{&run, 1});
-      lacks_events = lacks_events || head || !is_cached;
+      if (const auto head = requested == run.count() ? absent_head(context_, *stream, run) : std::nullopt)
+        not_cached(entry.tag, seq_before(run.first), std::span{&*head, 1});
+      if (!answer_from_cache(*stream, run, answer, fx))
+        not_cached(entry.tag, seq_before(run.first), std::span{&run, 1});
     }
-    if (lacks_events)
-      introduce_silent_publisher(context_, judge_.holders(), context_.streams[*stream], from, fx);
   }
   flush_missing();
   if (!undecided.empty()) send_abstention(from, context_.tag, undecided.written(), fx);
