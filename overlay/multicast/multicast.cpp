@@ -155,7 +155,6 @@ void Multicast::remind(const LinkInfo& child, const Duty& duty, Effects& fx) {
 }
 
 void Multicast::expect(Time now, StreamTag tag, Seq upto) {
-  judge_->on_committed(tag, upto);
   if (const auto stream = sparse_.expect(now, tag))
     voucher_.expect(now, *stream, upto);
   else

@@ -147,7 +147,7 @@ class Multicast {
   [[nodiscard]] bool is_cause_lost(Time now, StreamTag stream, Seq cause, Effects& fx) {
     return detector_.is_cause_lost(now, stream, cause, fx);
   }
-  // The events of the stream up to here are committed.
+  // The events of the stream up to here exist, because the sequencer has proposed or committed them.
   void expect(Time now, StreamTag tag, Seq upto);
   // An event that is here waits for this one, which may have been filtered.
   void hurry(Time now, StreamTag tag, Seq awaited) {

@@ -362,7 +362,10 @@ void DeliveryPipeline::on_deadline(Time now, TopicState& topic) {
     if (total->has_hole())
       topic.look_for_announcements(now, total->next_number());
     else
-      total->each_missing([&](StreamTag tag, Seq upto) { topic.multicast.expect(now, tag, upto); });
+      total->each_missing([&](StreamTag tag, Seq upto) {
+        topic.multicast.judge().on_committed(tag, upto);
+        topic.multicast.expect(now, tag, upto);
+      });
   }
   if (TotalOrder* total = topic.delivery.total();
       total && total->hole_is_due(now) && !topic.has_all_announcements(now, total->next_number()))

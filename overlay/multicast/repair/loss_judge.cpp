@@ -339,6 +339,8 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
 
   std::vector<PeerId> peers = required_peers(now, inquiry);
   Seq denied = is_evicted ? std::min(inquiry.evicted, inquiry.upto) : inquiry.upto;
+  // The later events still need their publisher's denial.
+  if (!is_evicted && inquiry.first <= inquiry.committed) denied = std::min(denied, inquiry.committed);
   for (const PeerId& peer : peers) {
     const auto answer = inquiry.answers.find(peer);
     denied = std::min(denied, answer == inquiry.answers.end() ? Seq{} : answer->second.denied);
