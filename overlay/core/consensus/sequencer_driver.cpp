@@ -128,6 +128,8 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
   if (kept && kept->stored.frontier() < upto && upto <= kept->asked_upto && !kept->in_flight.empty() &&
       kept->in_flight[0].first == next(kept->stored.frontier()))
     return;
+  const Seq committed = topic.voter()->log().decided(stream);
+  topic.multicast.judge().on_committed(tag, std::min(upto, committed));
   topic.multicast.expect(now, tag, upto);
   if (kept && kept->begins <= upto && kept->stored.frontier() >= upto)
     return topic.voter()->on_payload(now, stream, {kept->begins, upto}, peer_.fx);
@@ -136,8 +138,7 @@ void SequencerDriver::fetch_payload(Time now, TopicState& topic, const StreamKey
     return topic.voter()->on_payload(now, stream, {kept->lost.front().first, kept->stored.frontier()},
                                      peer_.fx);
   // A new replica in memory starts a stream where its source does, and never gets the events before that.
-  if (const Seq committed = topic.voter()->log().decided(stream);
-      kept && !topic.on_disk() && kept->begins > upto && committed >= upto)
+  if (kept && !topic.on_disk() && kept->begins > upto && committed >= upto)
     return topic.voter()->on_payload(now, stream, std::min(committed, Seq{kept->begins.raw() - 1}), peer_.fx);
   const auto index = topic.streams.find(tag);
   if (!index || !topic.streams[*index].accounted(upto)) return;

@@ -262,10 +262,12 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
         publisher && holders_.may_run(*publisher) &&
         (!has_expired || context_.roster.find(publisher->publisher)))
       peers.push_back(publisher->publisher);
-    // A leader still sends its announcements to replicas whose disks are full.
+    // A leader still sends its announcements to replicas whose disks are full. A replaced one abstains once
+    // it has closed the topic.
     if (context_.to_all && context_.on_disk && is_committed)
       if (const auto leader = holders_.publisher_of(inquiry.subject.stream);
-          leader && context_.links.find(leader->publisher) && holders_.may_run(*leader))
+          leader && context_.links.find(leader->publisher) && holders_.may_run(*leader) &&
+          (context_.replicas->has(leader->publisher) || !inquiry.has_abstained(leader->publisher)))
         peers.push_back(leader->publisher);
     const bool is_unknown = context_.on_disk && !is_committed && !has_expired &&
                             !(*inquiry.publisher && holders_.entry_of((*inquiry.publisher)->publisher));
@@ -385,6 +387,11 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
   if (std::exchange(inquiry.confirms, true)) {
     inquiry.lost = denied;
     hurry_next_hole(inquiry.subject);
+    // The publisher may yet store the uncommitted events, so the present denials do not count for them.
+    if (denied == inquiry.committed && denied < inquiry.upto) {
+      inquiry.confirms = false;
+      inquiry.answers.clear();
+    }
   } else {
     inquiry.answers.clear();
   }
