@@ -408,10 +408,13 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
     // the publisher has left without finishing.
     const bool has_finished = gone && (gone->last->flags & wire::flag_leaving) != 0 && !context_.replicas;
     const bool has_unknown_loss = s.frontier() < upto && !has_finished;
-    if (has_doubt || has_unknown_loss)
-      UnknownLoss{LossCause::publisher_gone, context_.tag,
-                  context_.self.wall_us(std::min(std::exchange(w.doubt_since, never), w.whole_at))}
-          .report(fx);
+    if (has_doubt || has_unknown_loss) {
+      std::uint64_t since_us =
+          context_.self.wall_us(std::min(std::exchange(w.doubt_since, never), w.whole_at));
+      // If the stream has never been whole here, the missing events may be older than this process.
+      if (w.whole_at == Time{}) since_us = std::min(since_us, s.key().incarnation.raw());
+      UnknownLoss{LossCause::publisher_gone, context_.tag, since_us}.report(fx);
+    }
     std::vector<SeqRange> unknown;
     s.each_hole({next(s.frontier()), upto}, [&](SeqRange hole) {
       unknown.push_back(hole);
