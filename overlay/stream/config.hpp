@@ -12,7 +12,7 @@ namespace boato {
 struct StreamSetConfig {
   std::size_t streams_max = 65'536;  // x 150 B = 10 MiB a topic
   std::size_t unnamed_max = 65'536;  // Of them known by tag only, as all are at a new subscriber.
-  std::size_t heard_max = 4'096;     // x 56 B: tags a neighbour told of, no batch seen yet
+  std::size_t heard_max = 4'096;     // x 136 B: tags a neighbour told of, no batch seen yet
   // So many finished streams stay in the set after their events have expired. A member that was away for
   // longer than the retention learns from them that it has missed events.
   std::size_t expired_kept = 256;
