@@ -152,7 +152,8 @@ bool LossDetector::on_unknown_stream(const LinkInfo& from, StreamTag tag, Seq hi
   StreamSet::Heard& heard = *context_.streams.find_heard(tag);
   heard.hearsay.claim(ring_place(from.peer), highest);
   if (is_believed) heard.hearsay.prove(highest);
-  // A leaf holds no events for others, and a leaf's next parent answers in place of this one.
+  // The judge awaits the claimants. A leaf is none, because it holds no events for others. Neither is a
+  // leaf's parent, because the next parent answers in its place.
   if (!from.is_parent && !from.leads_to_leaf() && !heard.claimants.full() &&
       std::ranges::count(heard.claimants.span(), from.peer) == 0)
     heard.claimants.push_back(from.peer);

@@ -20,7 +20,7 @@ constexpr Duration inquiry_interval = std::chrono::seconds{1},
 constexpr Duration inquiry_stall = std::chrono::seconds{5};
 constexpr Duration inquiry_lifetime = std::chrono::seconds{30};
 constexpr unsigned unanswered_requests_max = 5;  // A peer that ignores more counts as unreachable.
-constexpr std::size_t inquiries_max = 8192;      // Each takes 200 B, and 90 B for each peer that was asked.
+constexpr std::size_t inquiries_max = 8192;      // Each takes up to 300 B, and 90 B for each peer asked.
 // In a larger topic, only linked members are asked. All members would otherwise dial each other.
 constexpr std::size_t dialled_members_max = 256;
 
@@ -264,7 +264,7 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
       peers.push_back(publisher->publisher);
     // A leader still sends its announcements to replicas whose disks are full. A replaced one abstains once
     // it has closed the topic.
-    if (context_.to_all && context_.on_disk && is_committed)
+    if (context_.to_all && context_.on_disk && inquiry.subject.kind != Kind::unstored)
       if (const auto leader = holders_.publisher_of(inquiry.subject.stream);
           leader && context_.links.find(leader->publisher) && holders_.may_run(*leader) &&
           (context_.replicas->has(leader->publisher) || !inquiry.has_abstained(leader->publisher)))
@@ -281,7 +281,7 @@ std::vector<PeerId> LossJudge::required_peers(Time now, Inquiry& inquiry) const 
     if (is_unknown && inquiry.subject.kind == Kind::stored)
       std::ranges::copy_if(context_.replicas->voters(), std::back_inserter(peers),
                            [&](const PeerId& replica) { return may_know_publisher(inquiry, replica); });
-    // The publisher may have started behind a partition, so that only these members know it.
+    // The publisher may have started behind a partition, where only the claimants know it.
     if (!is_committed && !has_expired)
       for (const PeerId& member : inquiry.claimants)
         if (holders_.entry_of(member) && !holders_.has_ended(member) && !inquiry.has_abstained(member) &&
@@ -341,7 +341,7 @@ void LossJudge::advance(Time now, Inquiry& inquiry, Requests& requests, Effects&
 
   std::vector<PeerId> peers = required_peers(now, inquiry);
   Seq denied = is_evicted ? std::min(inquiry.evicted, inquiry.upto) : inquiry.upto;
-  // The later events still need their publisher's denial.
+  // Only committed events need no denial from their publisher, so the verdict ends with the last of them.
   if (!is_evicted && inquiry.first <= inquiry.committed) denied = std::min(denied, inquiry.committed);
   for (const PeerId& peer : peers) {
     const auto answer = inquiry.answers.find(peer);

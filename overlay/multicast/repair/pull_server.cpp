@@ -27,8 +27,8 @@ void send_entry(const MulticastContext& context, const MemberRecord& entry, cons
 // cut off. In a disk topic without voters, the replicas wait in place of the other members.
 void introduce_silent_publisher(const MulticastContext& context, const PossibleHolders& holders,
                                 const Stream& stream, const LinkInfo& to, Effects& fx) {
-  const bool waits = context.replicas && context.on_disk && !context.decided ? context.replicas->has(to.peer)
-                                                                             : !to.leads_to_leaf();
+  const bool only_replicas_wait = context.replicas && context.on_disk && !context.decided;
+  const bool waits = only_replicas_wait ? context.replicas->has(to.peer) : !to.leads_to_leaf();
   if (!waits || context.to_all || !stream.named()) return;
   if (const Gone* gone = context.roster.find_gone(stream.key().publisher);
       gone && holders.may_run(stream.key()))

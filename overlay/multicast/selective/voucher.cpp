@@ -411,7 +411,8 @@ bool Voucher::give_up(Time now, Watch& w, std::vector<Moved>& moved, Effects& fx
     if (has_doubt || has_unknown_loss) {
       std::uint64_t since_us =
           context_.self.wall_us(std::min(std::exchange(w.doubt_since, never), w.whole_at));
-      // If the stream has never been whole here, the missing events may be older than this process.
+      // If the publisher has never confirmed that nothing is missing, the lost events may be older than this
+      // process. The incarnation is the publisher's start time.
       if (w.whole_at == Time{}) since_us = std::min(since_us, s.key().incarnation.raw());
       UnknownLoss{LossCause::publisher_gone, context_.tag, since_us}.report(fx);
     }
